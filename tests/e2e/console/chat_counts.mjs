@@ -137,18 +137,5 @@ async function random(rounds = 60) {
   }
 }
 
-/** A node of an earlier release knows neither parameter. A changed level then shows with the next message. */
-async function older() {
-  page.rewrite = text => text.replace(/(baseline|notifications)=true/, "unknown=true")
-  page.timeScale = 0.05
-  open()
-  for (const channel of [pair, general, general]) {
-    await bob.say(channel, "one")
-    await agree()
-  }
-  await setLevel(general, "nothing")
-  await costOf(general, 1)
-}
-
-await { floor, expiry, random, older }[process.argv.at(-1)]()
+await { floor, expiry, random }[process.argv.at(-1)]()
 process.exit()

@@ -39,10 +39,6 @@ def test_counts_equal_the_servers_after_edits_deletions_mutes_and_reconnects(com
     subprocess.run(command("chat_counts.mjs", "random", seed), check=True)
 
 
-def test_counts_at_a_node_without_baselines(command):
-    subprocess.run(command("chat_counts.mjs", "older"), check=True)
-
-
 def test_code_blocks_and_links(command):
     subprocess.run(command("chat_markdown.mjs"), check=True)
 

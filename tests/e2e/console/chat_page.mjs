@@ -7,9 +7,8 @@ export const sleep = ms => new Promise(done => setTimeout(done, ms))
 export const load = name => import(`${folder}/${name}.js`)
 
 /** requests: the page's, of which `pending` are under way. delayMs(): of a request, a response or an event.
- * rewrite(text): changes a request or a subscription. timeScale: of the page's timers below two seconds. */
-export const page = { token: "", requests: [], pending: 0, events: [], delayMs: () => 0, rewrite: text => text,
-  timeScale: 100 }
+ * timeScale: of the page's timers below two seconds. */
+export const page = { token: "", requests: [], pending: 0, events: [], delayMs: () => 0, timeScale: 100 }
 
 const authorization = token => ({ Authorization: "Bearer " + token })
 const ignore = () => {}
@@ -20,10 +19,6 @@ class WebSocket extends Socket {
   constructor(url, protocol) {
     super(url, protocol, { headers: authorization(page.token) })
     page.socket = this.on("error", ignore)
-  }
-
-  send(text) {
-    super.send(page.rewrite(text))
   }
 
   set onmessage(hear) {
@@ -55,7 +50,7 @@ for (const [name, value] of Object.entries({
     page.pending++
     await sleep(page.delayMs())
     const headers = { ...init.headers, ...authorization(page.token) }
-    const response = await fetch(origin + page.rewrite(path), { ...init, headers }), text = await response.text()
+    const response = await fetch(origin + path, { ...init, headers }), text = await response.text()
     await sleep(page.delayMs())
     page.pending--
     return Object.assign(response, { text: () => text })

@@ -415,23 +415,6 @@ class OneNode(Work):
         self.send(page, "dialog form")
         self.shows(page, ".schedules li b", ["nightly"])
 
-    def test_queue_pages_work_during_an_upgrade(self):
-        page, api = self.enter(self.node, "upgrader")
-        self.expect(api().put("/v1/topics/mixed", {}), 201)
-        self.expect(api().put("/v1/topics/mixed/groups/g", {}), 201)
-        self.expect(api().post("/v1/topics/mixed/messages", {"messages": [{"body": "still here"}]}), 201)
-        page.js("""async problem => {
-            const real = fetch, {reached} = await import(document.querySelector("script").src.replace("main", "api"))
-            reached.hear(() => { window.wasOffline = true })
-            window.fetch = async (url, init) => /schedules|consumers|jobs|history|tenants/.test(url)
-                ? Response.json(problem, problem) : real(url, init)
-        }""", {"status": 503, "code": "upgrading", "retryable": True})
-        for view in ("mixed", "mixed/g"):
-            self.go(page, "me/topics/" + view, ".bodies")
-            page.sees("until all nodes are upgraded")
-            self.shows(page, ".bodies pre, .take, [name=new-schedule], .pause", ["still here"])
-        self.assertIsNone(page.js("window.wasOffline"))
-
     def test_an_administrator_invites_and_sees_private_communities(self):
         self.expect(self.node.signup("founder").post("/v1/spaces", {"name": "Secret garden"}), 201)
         page, api = self.enter(self.node, "root")

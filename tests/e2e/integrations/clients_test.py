@@ -642,8 +642,6 @@ def test_a_worker_extends_backs_off_and_settles_before_it_stops(app, mock, langu
             extended.wait(60 * settings.SLOW)
         if action == "extend" and len(seen.body["receipts"]) == 3 and len(bodies("me")) >= 3:
             extended.set()
-        if action == "nack" and "reason" in seen.body:
-            return problem(503, "upgrading")
         return Reply(body={"messages": jobs, "results": ["ok"]})
 
     def bodies(action):
@@ -672,7 +670,7 @@ def test_a_worker_extends_backs_off_and_settles_before_it_stops(app, mock, langu
     assert bodies("receive")[0].pop("receive_id")
     assert bodies("receive") == [{"max": 3, "wait_ms": 2000, "visibility_ms": 1000}]
     assert [body["receipts"] for body in bodies("ack")] == [["good"]]
-    delays = {body["receipts"][0]: body["delay_ms"] for body in bodies("nack") if "reason" not in body}
+    delays = {body["receipts"][0]: body["delay_ms"] for body in bodies("nack")}
     assert delays == {"third": 280, "late": 600000}
 
 

@@ -161,19 +161,17 @@ def test_a_fork_is_repeated_after_a_reset_and_needs_no_probe(ada, proxy, workers
 
 
 @EACH_CLIENT
-@pytest.mark.parametrize("knows_late", [True, False], ids=["late", "older node"])
-def test_a_fork_outlives_its_lease(node, ada, proxy, workers, client, knows_late):
+def test_a_fork_outlives_its_lease(node, ada, proxy, workers, client):
     topic = ForkTopic(ada, max_attempts=5)
 
     def end_lease(seen):
         if seen.path.endswith("/fork") and len(proxy.bodies("fork")) == 1:
             with contextlib.closing(node.client(ada.token)) as other:
                 ok(other.post(topic.group + "/nack", {"receipts": [seen.body["receipt"]], "delay_ms": 0}))
-        return problem(422, "invalid_fields") if "late" in (seen.body or {}) and not knows_late else None
     proxy.rule = end_lease
     workers.start(client, topic, urls=[proxy.url])
     workers.finish(topic, topic.publish([[]]))
-    assert len(proxy.bodies("fork")) == (2 if knows_late else 3)
+    assert len(proxy.bodies("fork")) == 2
 
 
 @EACH_CLIENT

@@ -118,7 +118,7 @@ def test_without_a_retention_a_fork_waits_for_room(node, ada, app, topic):
             assert end_of(own, own.publish([]))["state"] == "done" and refusals == []
 
 
-@pytest.mark.parametrize("refusal", [(503, "upgrading"), (404, "not_found")], ids=["upgrade", "older node"])
+@pytest.mark.parametrize("refusal", [(503, "upgrading"), (404, "not_found")], ids=["upgrade", "not found"])
 def test_a_cluster_that_cannot_fork_yet_costs_no_attempt(ada, topic, refusal):
     releases = len(topic.proxy.bodies("release"))
     topic.proxy.rule = lambda seen: problem(*refusal) if seen.path.endswith("/fork") else None

@@ -7,8 +7,6 @@ from typing import Any
 JSON = "application/json"
 # POSTs without a key that do no harm if they run twice.
 REPEATABLE = re.compile(r"/v1/auth/(login|ldap|refresh)|.*/(receive|ack|nack|release|fail|fork|extend|typing)")
-# Servers before 0.5.0, and clusters whose upgrade is held, ignore the key of these. A repeat could erase new messages.
-KEY_MAY_BE_IGNORED = ("purgeTopic", "seekGroup")
 
 
 @dataclasses.dataclass
@@ -53,7 +51,7 @@ def retry_of(document: Any, operation: Operation, has_key: bool) -> str:
         return "delete"
     if operation.method != "POST" or REPEATABLE.fullmatch(operation.path):
         return "safe"
-    if has_key and operation.name not in KEY_MAY_BE_IGNORED:
+    if has_key:
         return "key"
     fields = resolve(document, operation.body or {}).get("properties", {})
     return "nonce" if {"nonce", "text"} <= set(fields) else "once"

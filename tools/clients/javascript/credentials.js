@@ -2,7 +2,7 @@
 import { BelfryError } from "./errors.js";
 import { within } from "./timing.js";
 
-// At a node of release 0.2.0 a used refresh token works for ten more seconds, so a repeat must come within them.
+// A used refresh token works again only for a short grace period, so a repeat must come soon.
 const REFRESH_TIMEOUT_MS = 4_000;
 const VALID_FOR_MS = 60_000; // accessToken returns a token that lasts this long, or half its lifetime
 

@@ -1,18 +1,12 @@
-// A worker's requests to its consumer group, with the fallbacks for nodes of earlier releases.
+// A worker's requests to its consumer group.
 import { BelfryError, isForeign } from "./errors.js";
 import { sleep } from "./timing.js";
 
 export const POLL_MS = 2_000; // a stop waits for the poll: to abort it could strand messages until their leases end
 const FOREIGN_TRIES = 4, FOREIGN_PAUSE_MS = 250;
-const UNNAMED_MS = 60_000; // how long receives have no id after a node has refused one
-
-/** Whether the node, or another member of its cluster, does not know the route or a field. */
-export function isUnsupported(error) {
-  return error?.code === "upgrading" || error?.status === 422 || (error?.status === 404 && !isForeign(error));
-}
 
 function refusesResult(error) {
-  const isOfResult = field => field?.pointer?.endsWith("/result") && field.code !== "unknown_field";
+  const isOfResult = field => field?.pointer?.endsWith("/result");
   return error?.code === "invalid_json" || [error?.problem?.errors].flat().some(isOfResult);
 }
 
@@ -27,7 +21,6 @@ export class Group {
   #start;
   #newId;
   #receiveId; // of the receive that has had no response yet
-  #unnamedUntil = 0;
   #calls = new Set();
   #spare = []; // controllers of ended calls: a new one is costly
   #closed = false;
@@ -93,21 +86,13 @@ export class Group {
     if (this.#name) body.consumer = this.#name;
     if (this.#start) body.start = this.#start;
     if (this.owesRetry) body.retry = true;
-    if (performance.now() >= this.#unnamedUntil) body.receive_id = this.#receiveId ??= this.#newId();
-    try {
-      const response = await this.#call("receiveMessages", { ...this.#place, body }, { retryForMs: POLL_MS });
-      if (!Array.isArray(response?.messages) || !response.messages.every(job => job?.receipt)) {
-        throw unexpected("receiveMessages");
-      }
-      this.#receiveId = undefined;
-      return response;
-    } catch (error) {
-      if (!(this.owesRetry || this.#name) || error?.status === 404 || !isUnsupported(error)) throw error;
-      if (this.owesRetry) this.#unnamedUntil = performance.now() + UNNAMED_MS;
-      else this.#name = undefined;
-      this.#receiveId = undefined;
-      return this.receive(max, leaseMs, receipts);
+    body.receive_id = this.#receiveId ??= this.#newId();
+    const response = await this.#call("receiveMessages", { ...this.#place, body }, { retryForMs: POLL_MS });
+    if (!Array.isArray(response?.messages) || !response.messages.every(job => job?.receipt)) {
+      throw unexpected("receiveMessages");
     }
+    this.#receiveId = undefined;
+    return response;
   }
 
   /** Resolves to a result for each receipt. A proxy's response is no reason to run a job again. */
@@ -124,28 +109,19 @@ export class Group {
     }
   }
 
-  #orElse(request, fallback) {
-    return request.catch(error => isUnsupported(error) ? fallback() : Promise.reject(error));
-  }
-
   /** Takes objects with a `receipt`, and perhaps a `result` or `resultLost`. A refused result is sent as lost. */
   async ack(jobs, onRefused) {
-    const receipts = jobs.map(job => job.receipt), late = jobs.some(job => job.isLate) && { late: true };
-    const timely = () => this.#settle("ackMessages", { receipts });
-    const plain = () => late ? this.#orElse(this.#settle("ackMessages", { receipts, ...late }), timely) : timely();
-    const hasLosses = jobs.some(job => job.resultLost);
-    if (!hasLosses && jobs.every(job => job.result === undefined)) return plain();
+    const late = jobs.some(job => job.isLate) && { late: true }, hasResults = jobs.some(job => job.result !== undefined);
+    if (!hasResults && !jobs.some(job => job.resultLost)) {
+      return this.#settle("ackMessages", { receipts: jobs.map(job => job.receipt), ...late });
+    }
     const acks = jobs.map(({ receipt, result, resultLost }) =>
       resultLost ? { receipt, result_lost: resultLost } : { receipt, result });
     try {
       return await this.#settle("ackMessages", { acks, ...late });
     } catch (error) {
-      if (!refusesResult(error)) {
-        if (!isUnsupported(error)) throw error;
-        return hasLosses ? this.ack(jobs.map(job => ({ ...job, resultLost: undefined })), onRefused) : plain();
-      }
+      if (!hasResults || !refusesResult(error)) throw error;
       if (jobs.length === 1) {
-        if (hasLosses) return plain();
         onRefused(error, jobs[0]);
         return this.ack([{ ...jobs[0], result: undefined, resultLost: "not_json" }], onRefused);
       }
@@ -155,30 +131,24 @@ export class Group {
   }
 
   nack(receipt, delayMs, reason) {
-    const body = { receipts: [receipt], delay_ms: delayMs };
-    return this.#orElse(this.#settle("nackMessages", { ...body, reason }), () => this.#settle("nackMessages", body));
+    return this.#settle("nackMessages", { receipts: [receipt], delay_ms: delayMs, reason });
   }
 
-  fail(receipt, delayMs, reason) {
-    const request = this.#settle("failMessages", { receipts: [receipt], reason });
-    return this.#orElse(request, () => this.nack(receipt, delayMs, reason));
+  fail(receipt, reason) {
+    return this.#settle("failMessages", { receipts: [receipt], reason });
   }
 
-  /** Returns jobs without using an attempt. It has no fallback. */
+  /** Returns jobs without using an attempt. */
   release(receipts, delayMs = 0) {
     return this.#settle("releaseMessages", { receipts, delay_ms: delayMs });
   }
 
-  snooze(receipt, delayMs, reason) {
-    return this.#orElse(this.release([receipt], delayMs), () => this.nack(receipt, delayMs, reason));
-  }
-
-  /** Resolves to its result. `late` comes second, because nodes before 0.7.0 refuse it. */
+  /** Resolves to its result. If the lease has ended, the fork is sent again as late. */
   async fork(receipt, { children, data, timeoutMs }, limits) {
     const body = { receipt, children, data: data ?? undefined, timeout_ms: timeoutMs ?? undefined };
     const [result] = await this.#settle("forkJob", body, limits);
     if (result !== "gone") return result;
-    return (await this.#orElse(this.#settle("forkJob", { ...body, late: true }, limits), () => [result]))[0];
+    return (await this.#settle("forkJob", { ...body, late: true }, limits))[0];
   }
 
   extend(receipts, leaseMs, limits, progress) {

@@ -4,7 +4,7 @@ import { Json } from "./bodies.js";
 import { BelfryError, isForeign } from "./errors.js";
 import { isFork } from "./flows.js";
 import { ForkSender } from "./fork_sender.js";
-import { Group, POLL_MS, isUnsupported } from "./group.js";
+import { Group, POLL_MS } from "./group.js";
 import { isolation } from "./isolation.js";
 import { HeldJob, isPermanent, isSnooze } from "./job.js";
 import { OPTIONS, requireKnown } from "./options.js";
@@ -278,15 +278,11 @@ class Dispatcher {
     return true;
   }
 
-  /** Returns jobs that have not started. At an older node that would use an attempt, so they run if there is time. */
+  /** Returns jobs that have not started. */
   async #giveBack(jobs, delayMs = 0) {
     if (jobs.length === 0) return;
     try {
       await this.#group.release(jobs.map(held => held.receipt), delayMs);
-    } catch (error) {
-      if (!isUnsupported(error)) throw error;
-      if (performance.now() < this.#cancelAt) this.#waiting.push(...jobs.splice(0));
-      await Promise.all(jobs.map(held => this.#group.nack(held.receipt, 0, "the worker is stopping")));
     } finally {
       for (const held of jobs) this.#held.delete(held);
     }
@@ -351,13 +347,13 @@ class Dispatcher {
     if (held.isReporting && !cancellation) { // a settled job takes no more progress
       held.afterReport = () => this.#conclude(held, value, failed, mayHaveQuit);
     } else if (["stop", "cancelled"].includes(cancellation?.code) && mayHaveQuit) {
-      this.#settle(held, this.#group.snooze(receipt, 0, cancellation.message));
+      this.#settle(held, this.#group.release([receipt]));
     } else if (cancellation && (mayHaveQuit || cancellation.code === "timeout")) {
       this.#retry(held, cancellation);
     } else if (isFork(value)) {
       this.#fork(held, value);
     } else if (isSnooze(value)) {
-      this.#settle(held, this.#group.snooze(receipt, value.delayMs, value.message));
+      this.#settle(held, this.#group.release([receipt], value.delayMs));
     } else if (failed || isPermanent(value)) {
       this.#retry(held, value);
     } else {
@@ -390,8 +386,11 @@ class Dispatcher {
     const jitter = 1 - Math.random() * (this.#topic.backoff_jitter_percent ?? 0) / 100;
     const delayMs = Math.round(Math.min(backoffMs * 2 ** Math.min(held.attempt - 1, 40), backoffMaxMs) * jitter);
     this.#report(error, held.job);
-    const request = async () =>
-      this.#group[isPermanent(error) ? "fail" : "nack"](held.receipt, delayMs, reasonOf(error, this.#client.secrets()));
+    const request = async () => {
+      const reason = reasonOf(error, this.#client.secrets());
+      return isPermanent(error) ? this.#group.fail(held.receipt, reason)
+        : this.#group.nack(held.receipt, delayMs, reason);
+    };
     this.#settle(held, request());
   }
 

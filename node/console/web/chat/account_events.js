@@ -124,8 +124,6 @@ function hearChannels(event, data) {
   } else if (event === "stream.gap") {
     if (isOpening) reload()
     else reloadChats()
-  } else if (event === "stream.refused") {
-    counter.get().disableBaselines()
   }
 }
 

@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from "../preact.js"
 import { Problem, call, user } from "../net/api.js"
 import { draftFiles } from "../files/attachments.js"
-import { checkSeen, isTooNew, readAndWrite } from "../offline/conflicts.js"
+import { checkSeen, readAndWrite } from "../offline/conflicts.js"
 import { enqueue, entryOf, kinds, onSent, outbox, remove, update } from "../offline/outbox.js"
 import { plain } from "./text.js"
 import { say } from "../words.js"
@@ -33,7 +33,6 @@ async function send({ id, channel, label, answers, needs, isRenewed, read_to }, 
   try {
     return await post(channel, body, options)
   } catch (problem) {
-    if (read_to !== undefined && isTooNew(problem, "read_to")) return update(id, { read_to: undefined })
     if (problem.errors?.[0]?.code === "no_such_message") {
       update(id, { answers: null })
       throw new Problem({ detail: say("replyGone") })

@@ -126,13 +126,13 @@ function usePartlyRead(channel, last) {
   }, [])
 }
 
-/** channel: {id, space?, rights?}; place: where it is shown, for to(); around: a message to begin at; people(start): who can be named here. */
+/** channel: {id, space?, permissions?}; place: where it is shown, for to(); around: a message to begin at; people(start): who can be named here. */
 export function Thread({ channel, place, around, mayWrite = true, mayReact = mayWrite, mayAttach = mayWrite, pins, people }) {
   const { known, at, visit, start, firstUnread, isCopy, waiting, older, newer, newest, keep, put, drop, problem } = useMessages(channel.id, around, revisits.use())
   const all = useMemo(() => known || waiting.length > 0 ? [...known ?? [], ...waiting] : null, [known, waiting]), keys = useMemo(() => all?.map(keyOf) ?? [], [all])
   const [over, drops] = useDrop(files => attach(channel.id, files)), composer = useRef(), begin = at ?? start
   const list = useLongList(keys, begin && keys[placeOf(known, begin)], [begin, visit], !!newer)
-  const manages = (channel.rights & MANAGES) !== 0
+  const manages = (channel.permissions & MANAGES) !== 0
   const held = useReadMark(channel.id, known, list.atEnd && !newer && !isCopy)
   // Sending scrolls to the end.
   if (!newer) lastSeen.set(channel.id, known?.at(-1)?.id)

@@ -7,13 +7,12 @@ import { allOf, coalesced, isBeingRead, unread as counts } from "./unread.js"
 
 const UNREAD_MAX = 100 // the server's counts stop there too
 const THROTTLE_MS = 1000 // between two requests for a channel, unless a user waits for the count
-const UPGRADE_MS = 600000 // a cluster that has refused a baseline is asked again after so long
 
 /** spaceOf(channel): its community. onUnread(message, space): a new message counts. onSetting(channel, setting). */
 export function unreadCounter({ spaceOf, onUnread, onSetting }) {
   const channels = new Map()
   let generation = 0 // rises when events may have been missed, which voids all baselines
-  let refusedUntil = 0, isStopped = false
+  let isStopped = false
 
   function stateOf(id) {
     if (!channels.has(id)) {
@@ -43,16 +42,12 @@ export function unreadCounter({ spaceOf, onUnread, onSetting }) {
     state.unannounced = null
   }
 
-  /** During an upgrade it returns the counts alone, and then each message needs a request. */
   async function request(id) {
-    const asksBaseline = Date.now() >= refusedUntil
     try {
-      return await call("GET", `/channels/${id}/read${asksBaseline ? "?baseline=true" : ""}`)
+      return await call("GET", `/channels/${id}/read?baseline=true`)
     } catch (problem) {
       if (problem.status === 404) return { unread: 0, mentions: 0 }
-      if (!asksBaseline || problem.code !== "upgrading" && ![400, 422].includes(problem.status)) throw problem
-      refusedUntil = Math.max(refusedUntil, Date.now() + UPGRADE_MS)
-      return request(id)
+      throw problem
     }
   }
 
@@ -101,7 +96,7 @@ export function unreadCounter({ spaceOf, onUnread, onSetting }) {
       if (recentIds.size > UNREAD_MAX) recentIds.delete([...recentIds].sort()[0])
       if (isBeingRead(state.id)) return
       state.unannounced = message
-      if (state.pending > 0 && Date.now() >= refusedUntil) return // the response will add it
+      if (state.pending > 0) return // the response will add it
       const { counted_to, notifications } = state.baseline ?? {}
       if (counted_to && !(Date.parse(notifications.until) <= Date.parse(message.created_at))) publish(state)
       else recount(state.id, isUrgent)
@@ -113,11 +108,6 @@ export function unreadCounter({ spaceOf, onUnread, onSetting }) {
       if (reactions && !edited_at && state.recentIds.has(id)) return
       if (state.unannounced?.id === id) state.unannounced = null
       if (!(id <= baseline?.message) || baseline.mentions > 0 || mentions) recount(channel, false)
-    },
-
-    /** Without events of changed levels, no baseline stays true. */
-    disableBaselines() {
-      refusedUntil = Infinity
     },
 
     stop() {

@@ -32,8 +32,8 @@ function About({ space, again }) {
 function Role({ space, role, again }) {
   const [open, setOpen] = useState(false), path = `/spaces/${space}/roles/${role.id}`, isEverybody = role.id === space
   const [busy, problem, submit] = useSubmit(async (fields, form) => {
-    const rights = [...form.querySelectorAll("[type=checkbox]")].reduce((sum, box) => box.checked ? sum | box.value : sum & ~box.value, role.rights)
-    await call("PATCH", path, { rights, ...(!isEverybody && { name: fields.name }) })
+    const permissions = [...form.querySelectorAll("[type=checkbox]")].reduce((sum, box) => box.checked ? sum | box.value : sum & ~box.value, role.permissions)
+    await call("PATCH", path, { permissions, ...(!isEverybody && { name: fields.name }) })
     setOpen(false)
     again()
   })
@@ -42,7 +42,7 @@ function Role({ space, role, again }) {
     ${!isEverybody && html`<button type="button" class="second" onClick=${remove}>${say("delete")}</button>`}</li>`
   return html`<li><form class="role" onSubmit=${submit}>${!isEverybody && html`<${Field} name="name" label=${say("name")} defaultValue=${role.name} maxlength="100" required />`}
     <fieldset><legend>${say("rights")}</legend>${RIGHTS.map(([number, name]) => html`<label class="choice" key=${name}>
-      <input type="checkbox" value=${number} defaultChecked=${(role.rights & number) !== 0} /> ${say("may_" + name)}</label>`)}</fieldset>
+      <input type="checkbox" value=${number} defaultChecked=${(role.permissions & number) !== 0} /> ${say("may_" + name)}</label>`)}</fieldset>
     ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
     <p class="buttons"><button disabled=${busy}>${say("save")}</button><button type="button" class="second" onClick=${() => setOpen(false)}>${say("cancel")}</button></p></form></li>`
 }

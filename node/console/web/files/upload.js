@@ -51,7 +51,7 @@ async function addThumbnail({ id, type }, file, signal) {
   try {
     if (small) await call("PUT", `/files/${id}/thumbnail`, small, {}, { signal })
   } catch (problem) {
-    if (isTransient(problem) && problem.code !== "upgrading") throw problem
+    if (isTransient(problem)) throw problem
   }
 }
 

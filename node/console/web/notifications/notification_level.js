@@ -4,7 +4,6 @@ import { call } from "../net/api.js"
 import { DialogForm, openDialog } from "../ui/dialog.js"
 import { DurationField, untilOf, withEnd } from "../ui/duration_field.js"
 import { complain, tell } from "../ui/parts.js"
-import { counter } from "../chat/unread.js"
 import { say } from "../words.js"
 
 const LEVELS = ["all", "mentions", "nothing"]
@@ -16,7 +15,6 @@ function Levels({ path, own, effective, fallback, close }) {
   const act = async ({ level, duration }) => {
     const until = untilOf(duration), afterwards = until && (own?.until ? own.afterwards : own?.level)
     await (level ? call("PUT", path, { level, until, afterwards }) : call("DELETE", path))
-    counter.get()?.load() // during an upgrade, no event follows
     tell(say("saved"))
   }
   const choice = (level, text) => html`<label class="choice"><input type="radio" name="level" value=${level}

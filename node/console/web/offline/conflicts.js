@@ -26,6 +26,3 @@ export async function readAndWrite(path, options, write) {
     throw problem.status === 412 ? Object.assign(problem, { retryable: true }) : problem
   })
 }
-
-/** Whether the request was refused because a node of an earlier release does not know this field. */
-export const isTooNew = ({ code, errors }, name) => code === "upgrading" || errors?.[0]?.pointer?.endsWith(name)

@@ -17,15 +17,15 @@ import { Empty, Waiting } from "../ui/parts.js"
 import { explain, say } from "../words.js"
 
 function jobTabs(topic, group, delayed, again) {
-  const { group: name, waiting, dead_letters, delivered, acked, oldest_id } = group
+  const { group: name, dead_letters, delivered, acked } = group
   const ofTopic = (list, version) => html`<${Messages} topic=${topic} list=${list} version=${version} again=${again} />`
   const ofState = (state, more) => ({ name: state, title: titleOf(state), total: group[STATES[state]],
     show: () => html`<${Messages} topic=${topic} group=${name} list=${"/jobs?state=" + state}
       version=${`${group[STATES[state]]} ${delivered}`} again=${again} ...${more} />` })
   return [
-    ofState("ready", { fallback: oldest_id && ofTopic("/messages?from=" + oldest_id, 0) }),
+    ofState("ready"),
     ofState("in_flight"),
-    ofState("waiting", { fallback: ofTopic("/delayed-messages?group=" + encodeURIComponent(name), waiting) }),
+    ofState("waiting"),
     { name: "delayed", title: say("delayedJobs"), total: delayed, show: () => ofTopic("/delayed-messages", delayed) },
     { name: "dead", title: titleOf("dead"), total: dead_letters, isLate: dead_letters > 0,
       show: () => html`<${DeadLetters} topic=${topic} group=${name} total=${dead_letters} again=${again} />` },
@@ -41,7 +41,7 @@ const Removal = ({ topic, group, again, gone }) => html`<p class="buttons remova
 
 export function Group({ topic, name, gone }) {
   const path = pathOf(topic, name), [group, problem, readGroup] = useFresh(path, LOOK_MS)
-  const [consumers, refusal, readConsumers, moreConsumers] = useFresh(path + "/consumers", LOOK_MS)
+  const [consumers, , readConsumers, moreConsumers] = useFresh(path + "/consumers", LOOK_MS)
   const [counts, , readTopic] = useFresh(pathOf(topic), LOOK_MS)
   const [chosen, setChosen] = useState(null), choose = tenant => setChosen({ path, tenant })
   if (!group) return problem ? html`<${Empty} title=${explain(problem)} />` : html`<${Waiting} />`
@@ -50,10 +50,10 @@ export function Group({ topic, name, gone }) {
     return html`<${Tenant} topic=${topic} group=${name} tenant=${chosen.tenant} changed=${again}
       close=${() => setChosen(null)} />`
   }
-  const isUpgrading = refusal?.code === "upgrading", delayed = counts?.delayed, shared = { path, group, again }
+  const delayed = counts?.delayed, shared = { path, group, again }
   const tabs = [...jobTabs(topic, group, delayed, again), {
-    name: "setup", title: say("settings"), form: !isUpgrading && html`<${GroupSettings} ...${shared} />`,
-    show: () => html`${!isUpgrading && html`<${TenantSettingsList} path=${path} choose=${choose} />`}
+    name: "setup", title: say("settings"), form: html`<${GroupSettings} ...${shared} />`,
+    show: () => html`<${TenantSettingsList} path=${path} choose=${choose} />
       <${GroupWebhook} topic=${topic} group=${name} />
       <${Removal} topic=${topic} ...${shared} gone=${gone} />`,
   }]
@@ -63,13 +63,12 @@ export function Group({ topic, name, gone }) {
     <div class="group-head"><dl class="figures">
         <${Figure} name=${say("doneEver")}>${count(group.acked)}<//>
         <${Figure} name=${say("lastActive")}>${past(new Date(group.active_at))}<//></dl>
-      ${!isUpgrading && html`<${PauseButton} ...${shared} />`}</div>
+      <${PauseButton} ...${shared} /></div>
     <${GroupCharts} path=${path} group=${group} />
     <div class="beside"><${Tabs} label=${say("jobsByState")} tabs=${tabs} first=${tabs.find(tab => tab.total)?.name} />
       <div class="aside">
         ${group.tenants > 0 && html`<${Tenants} path=${path} total=${group.tenants} choose=${choose} />`}
         ${consumers && html`<${Consumers} page=${consumers} />${moreConsumers}`}
-        ${isUpgrading ? html`<p class="hint upgrading">${say("jobsUpgrading")}</p>`
-        : html`<${FindJob} path=${path} />`}
+        <${FindJob} path=${path} />
         ${consumers && html`<${TakeJob} path=${path} changed=${again} />`}</div></div>`
 }

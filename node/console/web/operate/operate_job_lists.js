@@ -24,8 +24,8 @@ async function readPage(path, cursor) {
 }
 
 /** Reads the list again when `version` changes, unless the user has clicked in it: it must not run away under a
- * reader. `row(message, remove)` shows one. `fallback` is shown while the cluster is too old for the list. */
-function List({ path, version, row, empty = "noJobsHere", fallback }) {
+ * reader. `row(message, remove)` shows one. */
+function List({ path, version, row, empty = "noJobsHere" }) {
   const [{ items, next_cursor, problem }, setState] = useState({}), [heldAt, hold] = useState(null)
   const shown = heldAt ?? version
   useEffect(() => {
@@ -34,7 +34,6 @@ function List({ path, version, row, empty = "noJobsHere", fallback }) {
     return () => { hasLeft = true }
   }, [path, shown])
   useEffect(() => { if (items?.length === 0 && !next_cursor) hold(null) }, [items])
-  if (problem?.code === "upgrading" && fallback) return fallback
   if (!items) return problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : html`<${Waiting} />`
   if (items.length === 0 && !next_cursor) return html`<p class="hint">${say(empty)}</p>`
   const append = page => setState(now =>

@@ -100,9 +100,7 @@ function Schedule({ schedule, changed }) {
     setEditing(false)
     tell(say("saved"))
   }
-  const toggleByPut = problem =>
-    problem.code === "upgrading" ? change(stored => ({ ...stored, paused: !paused })) : Promise.reject(problem)
-  const toggle = () => call("POST", path + (paused ? "/resume" : "/pause")).then(changed, toggleByPut).catch(complain)
+  const toggle = () => call("POST", path + (paused ? "/resume" : "/pause")).then(changed).catch(complain)
   const remove = () =>
     confirmFirst({
       title: say("deleteSchedule"),

@@ -337,9 +337,6 @@ const WORDS = {
   dropOneDeadText: ["This group can no longer redrive message {id}.", "Ce groupe ne pourra plus relivrer le message {id}."],
   eraseAll: ["Erase all messages", "Effacer tous les messages"],
 
-  jobsUpgrading: ["Pausing, limits and the control of single jobs are unavailable until all nodes are upgraded.",
-    "La suspension, les limites et le contrôle des tâches sont indisponibles tant que tous les nœuds ne sont pas à jour."],
-
   // erasing jobs
   purgeGroupText: ["The group {group} of {topic} gives up these jobs, and its totals return to zero. Other groups keep theirs.",
     "Le groupe {group} de {topic} abandonnera ces tâches, et ses totaux reviendront à zéro. Les autres groupes gardent les leurs."],

@@ -71,7 +71,6 @@ export function watchLists() {
   let writes = 0
   const load = coalesced(async () => {
     const before = writes, lists = await allOf("/lists?limit=200")
-      .catch(problem => problem.code === "upgrading" ? [] : Promise.reject(problem))
     if (before !== writes) load()
     else if (isCurrent() && (reached.get() || !storedLists.get())) setLists(lists)
   })

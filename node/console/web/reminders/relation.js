@@ -13,7 +13,7 @@ export const usersOf = list => !list ? []
 export function relationOf(reminder) {
   const { isNew, owner_id, author_id = owner_id, completed_by_id = owner_id } = reminder
   const me = user.get() ?? {}, list = listOf(reminder.list), known = [me, ...usersOf(list)]
-  // There is no id in an assignment that waits in the outbox, or in a response or an offline copy of release 0.5.0.
+  // There is no id in an assignment that waits in the outbox, or in an offline copy of release 0.5.0.
   const find = (id, username) => known.find(one => id ? one.id === id : one.username === username) ?? { id, username }
   const author = isNew ? me : find(author_id, reminder.created_by)
   const assignee = reminder.assignee && find(reminder.assignee_id, reminder.assignee)

@@ -15,11 +15,9 @@ const looksOlder = (a, b) => a.updated_at < b.updated_at || (a.fired_at ?? "") <
 
 function readPage(source, { completed, words }, cursor) {
   const limit = cursor && !completed ? 200 : 100
-  const read = sort => call("GET", `/reminders?limit=${limit}&${source}&completed=${completed}${sort}` +
+  const sort = completed && !words ? "completed" : "due"
+  return call("GET", `/reminders?limit=${limit}&${source}&completed=${completed}&sort=${sort}` +
     (words ? "&q=" + encodeURIComponent(words) : "") + (cursor ? "&cursor=" + encodeURIComponent(cursor) : ""))
-  if (!completed || words) return read("&sort=due")
-  // Earlier releases lack this order.
-  return read("&sort=completed").catch(problem => problem.status ? read("") : Promise.reject(problem))
 }
 
 /** filter: {completed, words?}. It calls changed() whenever get() has something new, and failed(problem). */

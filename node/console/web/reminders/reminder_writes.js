@@ -1,6 +1,6 @@
 /* Changes of reminders. They go through the outbox, in one lane, so they outlast a reload and keep their order. */
 import { Problem, call, newKey, reached, user } from "../net/api.js"
-import { checkSeen, isSame, isTooNew, membersOf, readAndWrite } from "../offline/conflicts.js"
+import { checkSeen, isSame, membersOf, readAndWrite } from "../offline/conflicts.js"
 import { renameDrafts } from "../offline/drafts.js"
 import { discard, enqueue, entryOf, kinds, onSent, outbox, request, update } from "../offline/outbox.js"
 import { complain, tell } from "../ui/parts.js"
@@ -42,10 +42,7 @@ function sendAsEntered(entry, options) {
   const { path, body = {}, expected, created_at } = entry
   if (expected?.snoozed_until) return sendSnooze(entry, options)
   if (!body.due_at && !body.time_zone && body.completed !== false) return request.send(entry, options)
-  return request.send({ ...entry, path: path + "?entered_at=" + created_at }, options).catch(problem => {
-    if (!isTooNew(problem, "entered_at")) throw problem
-    return request.send(entry, options)
-  })
+  return request.send({ ...entry, path: path + "?entered_at=" + created_at }, options)
 }
 
 /** Whether the occurrence, the snooze or the ringing that the entry is about is over. Then it does nothing. */
@@ -114,9 +111,7 @@ kinds.reminder = {
   ...request,
   send: (entry, options) => send(entry, options).catch(problem => {
     if (problem.status === 404 && (mayLapse(entry) || entry.path.endsWith("/decline"))) return null
-    if (problem.code !== "upgrading") throw problem
-    if (entry.older) return send({ ...entry, ...entry.older }, options) // what release 0.2.0 can do
-    throw Object.assign(problem, { retryable: false }) // or it would hold up the lane for the whole upgrade
+    throw problem
   }),
 }
 
@@ -126,7 +121,7 @@ kinds.list = {
   async send(entry, options) {
     const stored = await request.send(entry, options).catch(problem => {
       if (problem.status === 404 && entry.method === "DELETE") return null
-      throw problem.code === "upgrading" ? Object.assign(problem, { retryable: false }) : problem
+      throw problem
     })
     for (const one of outbox.get().filter(one => !entry.list && one.id !== entry.id)) {
       const text = JSON.stringify(one)
@@ -177,7 +172,6 @@ export const dismissalOf = reminder => changeOf(reminder, "POST", "/dismiss", un
 /** reminder: as finishing has left it, if that is known. */
 export const undoFinish = reminder => changeReminder(reminder, "POST", "/undo", undefined, { completed: false }, {
   seen: membersOf(reminder, ["due_at"]),
-  older: !reminder.recurrence && { method: "PATCH", path: pathOf(reminder.id), body: { completed: false } },
 })
 
 /** Waits until the entry is sent, or no node responds. If it is refused, takes it back and throws the problem.

@@ -11,7 +11,7 @@ from belfry_client.forks import SharedToken
 from belfry_client.transport import Request, Transport
 
 T = TypeVar("T")
-# At a node of release 0.2.0 a used refresh token works for ten more seconds, so a repeat must come within them.
+# A used refresh token works again only for a short grace period, so a repeat must come soon.
 REFRESH_TIMEOUT_S = 4
 VALID_FOR_S = 60  # access_token returns a token that lasts this long, or half its lifetime
 

@@ -22,7 +22,7 @@ from belfry_client.flows import Fork
 from belfry_client.fork_sender import ForkSender, KeptFork
 from belfry_client.group import POLL_S, Group
 from belfry_client.isolation import ISOLATION, Isolation
-from belfry_client.job import CANCELLATIONS, HeldJob, JobCancelled, PermanentError, RunningJob, Snooze
+from belfry_client.job import HeldJob, JobCancelled, PermanentError, RunningJob, Snooze
 from belfry_client.reasons import reason_of
 from belfry_client.transport import Response, jittered
 
@@ -337,15 +337,9 @@ class Dispatcher:
         return True
 
     async def _give_back(self, jobs: list[HeldJob], delay: int = 0) -> None:
-        """Returns jobs that have not started. At an older node that uses an attempt, so they run if there is time."""
+        """Returns jobs that have not started."""
         try:
-            if await self._group.release([held.receipt for held in jobs], delay * 1000):
-                return
-            if time.monotonic() < self._cancel_at:
-                self._waiting.extend(jobs)
-                jobs = []
-            for held in jobs:
-                await self._group.nack(held.receipt, 0, CANCELLATIONS["stop"])
+            await self._group.release([held.receipt for held in jobs], delay * 1000)
         finally:
             self._forget(jobs)
 
@@ -439,14 +433,16 @@ class Dispatcher:
     async def _put_back(self, held: HeldJob, error: BaseException) -> None:
         try:
             if isinstance(error, Snooze):
-                await self._group.snooze(held.receipt, round(error.delay * 1000), str(error))
+                await self._group.release([held.receipt], round(error.delay * 1000))
             elif error is held.cancellation and isinstance(error, JobCancelled) and error.code in ("stop", "cancelled"):
-                await self._group.snooze(held.receipt, 0, str(error))
+                await self._group.release([held.receipt])
             else:
                 reason = reason_of(error, self._settings.secrets())
                 await self._report(error, held.job)
-                settle = self._group.fail if isinstance(error, PermanentError) else self._group.nack
-                await settle(held.receipt, self._backoff_ms(held.attempt), reason)
+                if isinstance(error, PermanentError):
+                    await self._group.fail(held.receipt, reason)
+                else:
+                    await self._group.nack(held.receipt, self._backoff_ms(held.attempt), reason)
         finally:
             self._forget([held])
 
