@@ -19,14 +19,9 @@ enum {
     GROUP_REOPEN_SINCE = 2,     /* the same members get the same group conversation */
     GUARDS_SINCE = 2,           /* actors/spaces/guard.c */
     HEIR_CHOICE_SINCE = 2,      /* without an administrator, any member inherits a community */
-    HOLDING_SINCE = 2,          /* nodes announce partitions, and serve remote reads */
-    JSON_BODIES_SINCE = 2,      /* a message's body may be any JSON value */
-    LEGACY_MOVES_SINCE = 2,     /* of identities */
-    LONG_RECURRENCE_SINCE = 2,
     NACK_BACKOFF_SINCE = 2,
     OUTBOX_BOUND_SINCE = 2, /* a full outbox refuses commands */
     OVERLAP_SINCE = 2,      /* a webhook keeps its previous secret */
-    PUBLISH_ONCE_SINCE = 2, /* an Idempotency-Key covers the whole request */
     PUSH_SINCE = 2,
     REACTION_FORMS_SINCE = 2, /* all forms of an emoji are one reaction */
     RECEIPT_CHECKS_SINCE = 2,
@@ -36,22 +31,17 @@ enum {
     WEBHOOK_CREATOR_SINCE = 2,
 
     /* Release 0.3.0 */
-    ACTIVITY_LANES_SINCE = 3, /* account streams have cursors with lanes */
-    ASSIGNMENT_SINCE = 3,     /* of reminders */
+    ASSIGNMENT_SINCE = 3, /* of reminders */
     CHANNEL_TAGS_SINCE = 3,
-    CURSOR_MARK_SINCE = 3, /* cursors of the queue's lists end with a mark */
     DEDUP_RELEASE_SINCE = 3,
     DELETES_API_KEYS_SINCE = 3,
-    FORMAT_SINCE = 3,          /* the data directory's FORMAT (node/core/format.h) */
     IMPORT_PAST_IDS_SINCE = 3, /* imported reminders get ids from the past */
     INVITEES_SINCE = 3,
-    ISSUER_SINCE = 3, /* tokens name their issuer */
     JOB_CONTROL_SINCE = 3,
     KEY_AHEAD_SINCE = 3,          /* signing keys are published before their use */
     LARGE_MESSAGE_WORK_SINCE = 3, /* large messages count as more work */
     LONG_BACKOFF_SINCE = 3,       /* the default of backoff_max_ms is at least backoff_ms */
     MEMBER_OVERRIDES_SINCE = 3,
-    MESSAGE_ATTRIBUTES_SINCE = 3,
     PARKED_RUNS_SINCE = 3,
     PROFILE_BANNER_SINCE = 3,
     PUBLISH_KEY_REUSE_SINCE = 3, /* the body is part of an Idempotency-Key */
@@ -111,7 +101,6 @@ enum {
     TOPIC_IMPORT_SINCE = 4,
     TOPIC_PROVISIONERS_SINCE = 4,
     UNIQUE_LATEST_SINCE = 4,
-    USAGE_TOPIC_EXTRAS_SINCE = 4,
     WEBHOOK_GROUP_CHECK_SINCE = 4,
     WEBHOOK_TAKE_OVER_SINCE = 4,
 
@@ -119,7 +108,6 @@ enum {
     ADDRESS_RULES_SINCE = 5,      /* an unchanged address stays verified, and an unusable one is reported */
     ASSIGNMENT_NOTICES_SINCE = 5, /* both sides of an assignment choose their notices */
     CLAIM_CHECKS_SINCE = 5,       /* an unfinished claim of an address or an identity is completed or freed */
-    COMMUNITY_USAGE_SINCE = 5,    /* the bytes of an account's communities are counted */
     COMPLETION_SINCE = 5,         /* a reminder stores when and by whom it was completed */
     CREDENTIALS_SINCE = 5,        /* one declaration says what ends each kind of credential, and what announces it */
     DEDUP_USAGE_SINCE = 5,    /* a topic shows the bytes of its deduplication ids, and a shorter window frees them */
@@ -136,7 +124,6 @@ enum {
     OEMBED_SINCE = 5,         /* a link preview has an author */
     ORDERED_KEYS_SINCE = 5,   /* an Idempotency-Key that holds a time is stored in time order */
     QUERY_PARTS_SINCE = 5,    /* queries and log filters run at the data */
-    RELAY_ROUNDS_SINCE = 5,   /* one command clears the outbox for all targets */
     REMINDER_LISTS_SINCE = 5, /* lists, their members, and a reminder's steps */
     SESSION_LIFETIMES_SINCE = 5,    /* sessions have an idle and a total lifetime, and may end with their identity */
     SHORT_INDEX_SINCE = 5,          /* a dated reminder has two index rows, not four */
@@ -165,7 +152,6 @@ enum {
     RETURNED_END_SINCE = 6,        /* a deleted undeliverable dead letter ends as skipped */
     SLIP_RESUME_SINCE = 6,         /* a dead letter keeps its destinations for a move back */
     LIST_FEEDS_SINCE = 6,          /* a calendar feed for one list */
-    USER_IDS_SINCE = 6,            /* reminders and lists show the ids of their users */
 
     /* Release 0.7.0 */
     IMPORTED_BANS_SINCE = 7, /* an import lifts only its own bans, and a line that only disables always does */
@@ -181,7 +167,6 @@ enum {
     PAGE_BUDGET_SINCE = 8,        /* a background command names its size, and others erase fewer expired rows */
     ACCOUNT_USE_SINCE = 8,        /* actors/auth/account_use.h */
     CONTACT_FOLLOW_UPS_SINCE = 8, /* actors/people/contact_updates.c */
-    PAIR_ACCEPT_SINCE = 8,        /* actors/people/pair.c */
     FORK_PROGRESS_SINCE = 8,      /* actors/queue/forks/overdraft.h */
     PUBLISH_SETTINGS_SINCE = 8,   /* actors/queue/reducers/publish_settings.h */
 

@@ -28,15 +28,14 @@ enum op_flags {
     /* A GET: its answers have an ETag. A change: If-Match and If-None-Match are compared with that; the procedure's
      * main command has an `etag`. Of other operations what they are about exists, and has no tag. */
     OP_TAGGED = 32,
-    OP_PAGE = 64,         /* a page of `out` is answered: {"items": […], "next_cursor": …} */
-    OP_HASHES = 128,      /* hashes a password: such requests have a limit of their own (node/core/rate_policies.h) */
-    OP_LONG = 256,        /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
-                             (node/exec/reads/long_queries.h) */
-    OP_PATIENT = 512,     /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
-    OP_DEPRECATED = 1024, /* marked so in OpenAPI: another route does the same */
-    OP_SETTLES = 2048,    /* ends or extends a lease: it does not queue behind new work (node/admission) */
-    OP_DELIVERS = 4096,   /* responds with queue messages, so its steps wait for memory (node/exec/call_memory.h) */
-    OP_SIGN_IN = 8192, /* gives or ends access, so a node with --read-only allows it (node/exec/writes/read_only.h) */
+    OP_PAGE = 64,       /* a page of `out` is answered: {"items": […], "next_cursor": …} */
+    OP_HASHES = 128,    /* hashes a password: such requests have a limit of their own (node/core/rate_policies.h) */
+    OP_LONG = 256,      /* a query that may take over a millisecond: it runs on a reader thread, not on a worker
+                           (node/exec/reads/long_queries.h) */
+    OP_PATIENT = 512,   /* a command that may wait for the next one, to share its sync (node/partition/propose.h) */
+    OP_SETTLES = 2048,  /* ends or extends a lease: it does not queue behind new work (node/admission) */
+    OP_DELIVERS = 4096, /* responds with queue messages, so its steps wait for memory (node/exec/call_memory.h) */
+    OP_SIGN_IN = 8192,  /* gives or ends access, so a node with --read-only allows it (node/exec/writes/read_only.h) */
     /* --require-verified-email allows it: it serves to verify, secure or delete the account. */
     OP_BEFORE_VERIFICATION = 1 << 16,
     /* The routes of sign-up and of sign-in. If some are disabled, the log names the others. */
@@ -58,7 +57,6 @@ enum op_completion {
 struct idempotency_key {
     struct bytes key;  /* a digest of the method, path, key and account; the key's time may follow (ordered_key.h) */
     struct bytes body; /* the request's body */
-    unsigned known;    /* the cluster's command version (versions.h) */
 };
 
 /* What a command adds to its payer's storage. The entry node may refuse it for that

@@ -70,8 +70,7 @@ static enum err end_sign_in_code(struct command_context *ctx, const struct crede
 const struct credential credentials[CREDENTIAL_TYPES] = {
     [CREDENTIAL_PASSWORD] = {"password", "the password",
                              ROUTES("sign_up", "make_user", "make_first_administrator", "change_password",
-                                    "use_password_link", "verify_email", "import_users", "import_records",
-                                    "import_things"),
+                                    "use_password_link", "verify_email", "import_users", "import_records"),
                              .why_hidden = "only its hash is stored", .notice = MAIL_PASSWORD_CHANGED,
                              EFFECTS(STAYS, ENDS, STAYS, STAYS, PAUSES, ENDS), IN_ACCOUNT(end_password)},
     [CREDENTIAL_SESSION] = {"session", "sessions",

@@ -6,6 +6,7 @@
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/packed_row.h"
 #include "actors/shared/routed_event.h"
+#include "actors/window.h"
 #include "node/base/json_out.h"
 #include "node/codec/field_any.h"
 #include "node/codec/json_tree.h"
@@ -112,7 +113,8 @@ static enum err read_account(struct procedure *p)
     if (fault != NULL) {
         return reply_invalid(p->reply, "/claims", "not_claims", fault);
     }
-    if (p->conditional && p->known < CLAIMS_ETAG_SINCE) { /* older replicas would judge the condition otherwise */
+    if (p->conditional &&
+        !CLUSTER_KNOWS(p->known, CLAIMS_ETAG_SINCE)) { /* older replicas would judge the condition otherwise */
         return ERR_UPGRADING;
     }
     TRY(address_of_id(&in->id, p->partitions, &address));

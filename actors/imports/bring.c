@@ -1,13 +1,13 @@
-/* POST /v1/cluster/products/{product}/things: a plan for each thing, then commands for each partition. */
+/* POST /v1/cluster/products/{product}/records: a plan for each thing, then commands for each partition. */
 #include <stdio.h>
 
 #include "actors/imports/inner.h"
 #include "actors/shared/audit_lines.h"
 
-const struct field bring_fields[] = {FIELD_ENUM(1, bring_in, product, product_names, FIELD_QUERY | FIELD_REQUIRED),
-                                     {FIELD_AT(TYPE_OBJECTS, 2, bring_in, things, FIELD_REQUIRED), .sub = thing_fields,
-                                      .sub_size = sizeof(struct thing), .max = LIMIT_IMPORT_THINGS, .alias = "records"},
-                                     FIELDS_NAMED("Import")};
+const struct field bring_fields[] = {
+    FIELD_ENUM(1, bring_in, product, product_names, FIELD_QUERY | FIELD_REQUIRED),
+    FIELD_OBJECTS(2, bring_in, records, thing_fields, struct thing, 0, LIMIT_IMPORT_THINGS, FIELD_REQUIRED),
+    FIELDS_NAMED("Import")};
 
 enum { BRING_BEFORE = 2, BRING_TAKE, BRING_TAKEN, BRING_AFTER }; /* rows of bring_steps */
 enum {
@@ -23,7 +23,7 @@ static enum err bring_read(struct procedure *p)
 static enum err bring_plan(struct procedure *p)
 {
     struct bring_state *st = p->state;
-    struct bytes rest = ((const struct bring_in *)p->in)->things, item;
+    struct bytes rest = ((const struct bring_in *)p->in)->records, item;
     st->plans = arena_zalloc(p->arena, LIMIT_IMPORT_THINGS * sizeof *st->plans);
     while (st->len < LIMIT_IMPORT_THINGS && field_objects_next(&rest, &item)) {
         struct plan *plan = &st->plans[st->len++];

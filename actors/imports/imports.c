@@ -46,7 +46,7 @@ const struct field thing_fields[] = {
     FIELD_BOOL(28, thing, pinned, 0),
     FIELD_BOOL(29, thing, voice, 0),
     FIELD_INT(30, thing, position, 0, LIMIT_SPACE_POSITION, 0),
-    {FIELD_AT(TYPE_INT, 31, thing, rights, 0), .max = INT32_MAX, .alias = "permissions"},
+    {.name = "permissions", .tag = 31, .type = TYPE_INT, .offset = offsetof(struct thing, rights), .max = INT32_MAX},
     FIELDS_NAMED("ImportedThing")};
 
 static const struct table tables[] = {
@@ -65,13 +65,6 @@ static const struct op ops[] = {
      .steps = bring_steps, .completion = COMPLETION_PARTIAL, .scope = NEEDS_SESSION},
     {IMPORTS_LIST_RECORDS, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE, ROLE_ADMIN, 200, "list_imported_records", METHOD_GET,
      "/v1/cluster/products/{product}/records", "List imported records and their belfry ids",
-     IN(origins_in_fields, origins_in), .out = origin_out_fields, .query = origins_query, .scope = NEEDS_SESSION},
-    {IMPORTS_BRING, OP_PROCEDURE, OP_DEPRECATED, ROLE_ADMIN, 200, "import_things", METHOD_POST,
-     "/v1/cluster/products/{product}/things", "Import records (deprecated: use .../records)",
-     IN(bring_fields, bring_in), .out = import_out_fields, .state_size = sizeof(struct bring_state),
-     .steps = bring_steps, .completion = COMPLETION_PARTIAL, .scope = NEEDS_SESSION},
-    {IMPORTS_LIST, OP_QUERY, OP_ALL_PARTITIONS | OP_PAGE | OP_DEPRECATED, ROLE_ADMIN, 200, "list_imported_things",
-     METHOD_GET, "/v1/cluster/products/{product}/things", "List imported records (deprecated: use .../records)",
      IN(origins_in_fields, origins_in), .out = origin_out_fields, .query = origins_query, .scope = NEEDS_SESSION},
     {IMPORTS_TAKE, OP_COMMAND, .name = "take", IN(take_fields, take_in), .out = import_out_fields,
      .reduce = imports_take, .has_follow_ups = true},

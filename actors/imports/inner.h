@@ -6,7 +6,8 @@
 #include "actors/imports/limits.h"
 
 /* Operation tags: in logs for ever. */
-enum imports_op { IMPORTS_BRING = 1, IMPORTS_LIST, IMPORTS_BRING_RECORDS, IMPORTS_LIST_RECORDS, IMPORTS_TAKE = 32 };
+/* 1 and 2 are never reused. */
+enum imports_op { IMPORTS_BRING_RECORDS = 3, IMPORTS_LIST_RECORDS, IMPORTS_TAKE = 32 };
 
 #define THING_HAS(ptr, member) FIELD_HAS(thing_fields, ptr, struct thing, member)
 
@@ -122,7 +123,7 @@ struct plan {
 struct bring_in {
     struct fieldset set;
     int product;
-    struct bytes things;
+    struct bytes records;
 };
 struct bring_state {
     struct plan *plans;

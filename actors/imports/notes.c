@@ -36,7 +36,7 @@ static const struct note {
     {ERR_INVALID_FIELDS, "/completed", .stored = "completed must be true exactly when status is done",
      .shown = "completed must be true exactly when status is done"},
     {ERR_INVALID_FIELDS, "/colour", .stored = "As in #1e90ff", .shown = "Use a hex colour such as #1e90ff"},
-    {ERR_INVALID_FIELDS, "/rights", .stored = "Not everybody can be an administrator",
+    {ERR_INVALID_FIELDS, "/permissions", .stored = "Not everybody can be an administrator",
      .shown = "The default role cannot have the administrator permission"},
     {ERR_INVALID_FIELDS, "/position", .stored = "The role of everybody is below all others",
      .shown = "The default role is always the lowest and cannot be moved"},

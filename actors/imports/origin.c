@@ -117,7 +117,7 @@ struct bytes import_old_id(struct query_context *ctx, enum product product, stru
     return has ? value : BYTES_NONE;
 }
 
-/* ---- GET /v1/cluster/products/{product}/things: one partition after the other ---- */
+/* ---- GET /v1/cluster/products/{product}/records: one partition after the other ---- */
 
 struct origin_out {
     struct fieldset set;

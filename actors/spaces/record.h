@@ -6,10 +6,11 @@
 #include "actors/spaces/limits.h"
 #include "actors/spaces/spaces.h"
 
-/* The member `rights`, which JSON also has under the name `permissions`. */
-#define FIELD_PERMISSIONS(tag, s, flags)                                                     \
-    {                                                                                        \
-        FIELD_AT(TYPE_INT, tag, s, rights, flags), .max = RIGHTS_ALL, .alias = "permissions" \
+/* The member `rights`, which JSON calls `permissions`. */
+#define FIELD_PERMISSIONS(tag_, s, flags_)                                         \
+    {                                                                              \
+        .name = "permissions", .tag = (tag_), .type = TYPE_INT, .flags = (flags_), \
+        .offset = offsetof(struct s, rights), .max = RIGHTS_ALL                    \
     }
 
 /* The tables of restriction.c. Never reused, as those of spaces.h. */

@@ -131,7 +131,7 @@ static enum err set_all(struct command_context *ctx, const struct space_role_in 
         return reply_invalid(reply, "/colour", "not_a_colour", "Use a hex colour such as #1e90ff");
     }
     if (everybody && (gained & RIGHT_ADMINISTRATOR) != 0) {
-        return reply_invalid(reply, "/rights", "not_for_everybody",
+        return reply_invalid(reply, "/permissions", "not_for_everybody",
                              "The default role cannot have the administrator permission");
     }
     if (everybody && GIVEN(in, position)) {

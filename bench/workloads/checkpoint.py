@@ -19,7 +19,7 @@ def usage(cluster: Belfry) -> tuple[float, float, float, float]:
     if not threads:
         raise Failed(f"the node has no thread named {THREAD}")
     return (time.monotonic(), sum(int((task / "schedstat").read_text().split()[0]) for task in threads) / 1e9,
-            cpu_seconds(pid), cluster.nodes[0].metric("belfry_durable_points_total"))
+            cpu_seconds(pid), cluster.nodes[0].metric("belfry_checkpoints_total"))
 
 
 def checkpoint(trial: Trial) -> Figures:

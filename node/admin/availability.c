@@ -201,14 +201,11 @@ static void availability_on_word(struct node_worker *worker, const struct link_h
 struct shown_outage {
     struct fieldset set;
     int64_t from, to;
-    struct bytes why, reason;
+    struct bytes reason;
 };
 static const struct field shown_outage_fields[] = {
-    FIELD_TIME(1, shown_outage, from, FIELD_REQUIRED),
-    FIELD_TIME(2, shown_outage, to, 0),
-    {FIELD_AT(TYPE_STRING, 3, shown_outage, why, FIELD_REQUIRED), .deprecated = true},
-    FIELD_STRING(4, shown_outage, reason, 0, 0, FIELD_REQUIRED),
-    FIELDS_NAMED("Outage")};
+    FIELD_TIME(1, shown_outage, from, FIELD_REQUIRED), FIELD_TIME(2, shown_outage, to, 0),
+    FIELD_STRING(4, shown_outage, reason, 0, 0, FIELD_REQUIRED), FIELDS_NAMED("Outage")};
 
 /* Returns the standard term for a value of `why`. Those values are stored and sent to peers, so they stay. */
 static const char *outage_reason(const char *why)
@@ -227,10 +224,9 @@ static const char *outage_reason(const char *why)
 
 static void add_shown_outage(struct buf *objects, const struct outage *outage)
 {
-    struct shown_outage shown = {.set.has = field_bit(4) - 1,
+    struct shown_outage shown = {.set.has = field_bit(3) - 1,
                                  .from = outage->from_ms,
                                  .to = outage->to_ms,
-                                 .why = bytes_str(outage->why),
                                  .reason = bytes_str(outage_reason(outage->why))};
     if (outage->to_ms == 0) {
         FIELD_CLEAR(shown_outage_fields, &shown, struct shown_outage, to);

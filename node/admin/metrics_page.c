@@ -111,10 +111,8 @@ static void write_storage(struct node *node, struct buf *out)
     metrics_single(out, "belfry_state_scattered_bytes", "gauge",
                    "Free pages of the state file that are too scattered for large rows; compaction returns them.",
                    (double)free_pages_get(node).scattered_bytes);
-    double checkpoints = (double)durable_points(node->durable);
-    metrics_single(out, "belfry_checkpoints_total", "counter", "Checkpoints of the state file taken.", checkpoints);
-    metrics_single(out, "belfry_durable_points_total", "counter", "Deprecated: use belfry_checkpoints_total.",
-                   checkpoints);
+    metrics_single(out, "belfry_checkpoints_total", "counter", "Checkpoints of the state file taken.",
+                   (double)durable_points(node->durable));
 }
 
 /* Writes the lag of the partitions that it holds. A node that hears no leader does not know it, and writes NaN. */
@@ -206,7 +204,6 @@ void metrics_write(struct node *node, struct buf *out)
     }
     double corrupt = damage_any(node->damage) ? 1 : 0;
     metrics_single(out, "belfry_corrupt", "gauge", "1 when stored data is corrupt: the node is read-only.", corrupt);
-    metrics_single(out, "belfry_damaged", "gauge", "Deprecated: use belfry_corrupt.", corrupt);
     write_partitions(node, out);
     layout_metrics(node, out);
     write_workers(node, out);

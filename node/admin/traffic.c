@@ -270,21 +270,18 @@ const struct field traffic_in_fields[] = {FIELD_TIME(1, traffic_in, since, FIELD
 
 struct sample_out {
     struct fieldset set;
-    int64_t at, requests, failed, half_us, most_us, p50_us, p99_us;
+    int64_t at, requests, failed, p50_us, p99_us;
     int64_t accounts, chat_messages, follows; /* missing: a node of an earlier release */
 };
-static const struct field sample_out_fields[] = {
-    FIELD_TIME(1, sample_out, at, FIELD_REQUIRED),
-    FIELD_INT(2, sample_out, requests, 0, INT64_MAX, FIELD_REQUIRED),
-    FIELD_INT(3, sample_out, failed, 0, INT64_MAX, FIELD_REQUIRED),
-    {FIELD_AT(TYPE_INT, 4, sample_out, half_us, FIELD_REQUIRED), .max = INT64_MAX, .deprecated = true},
-    {FIELD_AT(TYPE_INT, 5, sample_out, most_us, FIELD_REQUIRED), .max = INT64_MAX, .deprecated = true},
-    FIELD_INT(6, sample_out, p50_us, 0, INT64_MAX, FIELD_REQUIRED),
-    FIELD_INT(7, sample_out, p99_us, 0, INT64_MAX, FIELD_REQUIRED),
-    FIELD_INT(8, sample_out, accounts, 0, INT64_MAX, 0),
-    FIELD_INT(9, sample_out, chat_messages, 0, INT64_MAX, 0),
-    FIELD_INT(10, sample_out, follows, 0, INT64_MAX, 0),
-    FIELDS_NAMED("TrafficSample")};
+static const struct field sample_out_fields[] = {FIELD_TIME(1, sample_out, at, FIELD_REQUIRED),
+                                                 FIELD_INT(2, sample_out, requests, 0, INT64_MAX, FIELD_REQUIRED),
+                                                 FIELD_INT(3, sample_out, failed, 0, INT64_MAX, FIELD_REQUIRED),
+                                                 FIELD_INT(6, sample_out, p50_us, 0, INT64_MAX, FIELD_REQUIRED),
+                                                 FIELD_INT(7, sample_out, p99_us, 0, INT64_MAX, FIELD_REQUIRED),
+                                                 FIELD_INT(8, sample_out, accounts, 0, INT64_MAX, 0),
+                                                 FIELD_INT(9, sample_out, chat_messages, 0, INT64_MAX, 0),
+                                                 FIELD_INT(10, sample_out, follows, 0, INT64_MAX, 0),
+                                                 FIELDS_NAMED("TrafficSample")};
 
 struct node_traffic {
     struct fieldset set;
@@ -311,12 +308,10 @@ static void add_samples(struct bytes samples, int64_t step_ms, struct buf *out)
     struct sample sample;
     for (size_t at = 0; at < samples.len; at += sizeof sample) {
         memcpy(&sample, samples.ptr + at, sizeof sample);
-        struct sample_out one = {.set.has = field_bit(7) - 1,
+        struct sample_out one = {.set.has = field_bit(5) - 1,
                                  .at = (int64_t)sample.number * step_ms,
                                  .requests = sample.requests,
                                  .failed = sample.failed,
-                                 .half_us = sample.half_us,
-                                 .most_us = sample.most_us,
                                  .p50_us = sample.half_us,
                                  .p99_us = sample.most_us};
         if (sample.has_records) {

@@ -45,14 +45,13 @@ enum err idempotency_digests(const struct http_request *http, const struct route
     return OK;
 }
 
-void idempotency_hand_over(const struct op *op, void *in, struct id account, unsigned known, struct bytes *key,
-                           struct bytes *body)
+void idempotency_hand_over(const struct op *op, void *in, struct id account, struct bytes *key, struct bytes *body)
 {
     if (op->take_idempotency_key == NULL) {
         return;
     }
     const int64_t time = ordered_key_take_time(key);
     const struct timed_digest scoped = {digest_of(id_bytes(&account), *key), time};
-    op->take_idempotency_key(in, &(struct idempotency_key){bytes_of(&scoped, sizeof scoped), *body, known});
+    op->take_idempotency_key(in, &(struct idempotency_key){bytes_of(&scoped, sizeof scoped), *body});
     *key = *body = BYTES_NONE;
 }

@@ -14,8 +14,7 @@ bool idempotency_counts(const struct kind *kind, const struct op *op);
 enum err idempotency_digests(const struct http_request *http, const struct route *route, void *in, struct id account,
                              struct arena *arena, struct bytes *out_key, struct bytes *out_body) MUST_USE;
 /* An operation that keeps keys by itself gets the key's digest and the undigested body in its input, and they become
- * empty. known: the cluster's command version. */
-void idempotency_hand_over(const struct op *op, void *in, struct id account, unsigned known, struct bytes *key,
-                           struct bytes *body);
+ * empty. */
+void idempotency_hand_over(const struct op *op, void *in, struct id account, struct bytes *key, struct bytes *body);
 
 #endif

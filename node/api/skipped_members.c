@@ -10,7 +10,6 @@ static const struct restriction {
 } restrictions[] = {
     {METHOD_POST, "/hidden", "A new message cannot be hidden; hide it with PATCH"},
     {METHOD_PUT, "/overrides", "This endpoint sets the override of one role; send allow and deny"},
-    {METHOD_PUT, "/rights", "This endpoint sets the override of one role; send allow and deny"},
     {METHOD_PUT, "/permissions", "This endpoint sets the override of one role; send allow and deny"},
     {METHOD_PUT, "/file_bytes", "Set the file quota with file_mib"},
 };
@@ -18,8 +17,7 @@ static const struct restriction {
 static bool has_body_member(const struct field *fields, const char *name)
 {
     for (; fields != NULL && fields->name != NULL; fields++) {
-        if ((fields->flags & (FIELD_QUERY | FIELD_HEADER | FIELD_HIDDEN)) == 0 &&
-            (strcmp(fields->name, name) == 0 || (fields->alias != NULL && strcmp(fields->alias, name) == 0))) {
+        if ((fields->flags & (FIELD_QUERY | FIELD_HEADER | FIELD_HIDDEN)) == 0 && strcmp(fields->name, name) == 0) {
             return true;
         }
     }

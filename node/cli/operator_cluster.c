@@ -30,8 +30,7 @@ static void print_checks(bool ready, struct bytes text)
             why = bytes_trim(why);
             json_t *check = json_pack("{s:s%,s:b}", "name", name.ptr, name.len, "good", good);
             if (why.len > 0) {
-                (void)json_object_set_new(check, "why", json_stringn((const char *)why.ptr, why.len));
-                (void)json_object_set(check, "reason", json_object_get(check, "why"));
+                (void)json_object_set_new(check, "reason", json_stringn((const char *)why.ptr, why.len));
             }
             (void)json_array_append_new(checks, check);
         } else if (bytes_start_with(why, bytes_str(advice))) {

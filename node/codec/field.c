@@ -95,8 +95,7 @@ enum err field_check_required(const struct field *fields, const void *in, struct
                        : is_query ? "?"
                                   : "/",
                        is_header ? header : fields[i].name, 0);
-            bool maybe_aliased = fields[i].alias != NULL && errors->len > 0; /* refused under its other name */
-            if (!is_told(errors, (const char *)pointer.ptr) && !maybe_aliased) {
+            if (!is_told(errors, (const char *)pointer.ptr)) {
                 field_errors_add(errors, arena, (const char *)pointer.ptr, "required", "This field is required");
             }
             buf_free(&pointer);

@@ -50,13 +50,7 @@ struct field {
     const struct field *sub;    /* object, objects */
     uint32_t sub_size;          /* objects: the size of the struct that sub describes */
     const char *schema;         /* only in the row that ends a table: the table's name in OpenAPI, or NULL */
-    uint8_t since;   /* command version (actors/versions.h); 0 means 1. To set it: {FIELD_AT(…), .since = 2} */
-    bool deprecated; /* marked so in OpenAPI; it works as before. To set it: {FIELD_AT(…), .deprecated = true} */
-    /* The command version from which responses show the field (field_shown.h); 0 means always. */
-    uint8_t shown_since;
-    /* A second name in JSON bodies, which replaces `name` as the recommended one. Responses have both. Requests may
-     * have either; with both, `name` counts, because older clients send back what they have read. NULL: none. */
-    const char *alias;
+    uint8_t since; /* command version (actors/versions.h); 0 means 1. To set it: {FIELD_AT(…), .since = 2} */
 };
 
 struct fieldset {

@@ -258,14 +258,6 @@ static const struct field *find(const struct field *fields, struct bytes name, u
     return NULL;
 }
 
-static const struct field *find_alias(const struct field *fields, struct bytes name)
-{
-    while (fields->name != NULL && (fields->alias == NULL || !bytes_is(name, fields->alias))) {
-        fields++;
-    }
-    return fields->name != NULL ? fields : NULL;
-}
-
 /* Items of a list mostly have the same members in the same order, so the field after the last one is tried first. */
 static const struct field *find_next(const struct field *fields, const struct field *guess, struct bytes name)
 {
@@ -274,16 +266,6 @@ static const struct field *find_next(const struct field *fields, const struct fi
 }
 
 /* ---- JSON ---- */
-
-static bool has_member(const struct json_node *object, const char *wanted)
-{
-    for (const struct json_node *at = object + 1; at < json_node_after(object); at = json_node_after(at + 1)) {
-        if (bytes_is(json_node_text(at), wanted)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool decode_value(struct decoder *d, const struct field *field, const struct json_node *json, void *to);
 
@@ -294,19 +276,8 @@ static void decode_object(struct decoder *d, const struct field *fields, const s
     for (const struct json_node *at = json + 1, *end = json_node_after(json); at < end; at = json_node_after(at + 1)) {
         const struct json_node *value = at + 1;
         const struct field *field = find_next(fields, guess, json_node_text(at));
-        struct field renamed; /* errors point to the name that the client used */
-        const struct field *sent = field;
-        if (field == NULL && (field = find_alias(fields, json_node_text(at))) != NULL) {
-            if (has_member(json, field->name)) {
-                continue;
-            }
-            renamed = *field;
-            renamed.name = field->alias;
-            sent = &renamed;
-        }
         if (field == NULL) {
-            if (d->place != NULL || d->shown == NULL ||
-                (find(d->shown, json_node_text(at), 0) == NULL && find_alias(d->shown, json_node_text(at)) == NULL)) {
+            if (d->place != NULL || d->shown == NULL || find(d->shown, json_node_text(at), 0) == NULL) {
                 unknown(d, json_node_text(at), "/");
             }
             continue;
@@ -314,7 +285,7 @@ static void decode_object(struct decoder *d, const struct field *fields, const s
         uint64_t bit = field_bit((size_t)(field - fields));
         if (value->type == JSON_NODE_NULL && (field->flags & FIELD_NULLABLE) != 0) {
             set->null |= bit;
-        } else if (decode_value(d, sent, value, member(out, field))) {
+        } else if (decode_value(d, field, value, member(out, field))) {
             set->has |= bit;
         }
         guess = field + 1;

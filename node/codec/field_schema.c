@@ -204,19 +204,9 @@ static void add_value(struct buf *out, const struct field *field, enum schema_si
     buf_free(&text);
 }
 
-static void add_member(struct buf *out, const struct field *field, enum schema_side side, const char *meaning)
-{
-    add_value(out, field, side, meaning);
-    if (field->deprecated || field->alias != NULL) {
-        out->len--; /* reopen the schema object */
-        json_out_bool(out, "deprecated", true);
-        buf_add_char(out, '}');
-    }
-}
-
 void field_schema_value(struct buf *out, const struct field *field, enum schema_side side)
 {
-    add_member(out, field, side, NULL);
+    add_value(out, field, side, NULL);
 }
 
 static bool is_member(const struct field *fields, const char *name)
@@ -231,16 +221,12 @@ static void add_required(struct buf *out, const struct field *fields, enum schem
 {
     bool any = false;
     for (const struct field *field = fields; field->name != NULL; field++) {
-        bool either = side == SCHEMA_REQUEST && field->alias != NULL; /* so neither name is required */
-        if (field_schema_shows(field, side) && (field->flags & FIELD_REQUIRED) != 0 && !either) {
+        if (field_schema_shows(field, side) && (field->flags & FIELD_REQUIRED) != 0) {
             if (!any) {
                 json_out_open(out, "required", '[');
             }
             any = true;
             json_out_str(out, NULL, field->name);
-            if (field->alias != NULL) {
-                json_out_str(out, NULL, field->alias);
-            }
         }
     }
     buf_add_str(out, any ? "]" : "");
@@ -274,21 +260,14 @@ void field_schema_ruled(struct buf *out, const struct field *fields, const struc
     for (const struct field *field = fields; field->name != NULL; field++) {
         if (field_schema_shows(field, side)) {
             const char *meaning = rules == NULL ? NULL : rules->describe(rules->owner, field->name);
-            if (field->alias != NULL) {
-                json_out_key(out, field->alias);
-                add_value(out, field, side, meaning);
-            }
             json_out_key(out, field->name);
-            add_member(out, field, side, meaning);
+            add_value(out, field, side, meaning);
             add_rule(out, rules, field->name);
         }
     }
     for (; passed_over != NULL && passed_over->name != NULL; passed_over++) {
         if ((passed_over->flags & FIELD_HIDDEN) == 0 && !is_member(fields, passed_over->name)) {
             json_out_raw(out, passed_over->name, BYTES_LIT("{\"readOnly\":true}"));
-            if (passed_over->alias != NULL) {
-                json_out_raw(out, passed_over->alias, BYTES_LIT("{\"readOnly\":true}"));
-            }
         }
     }
     buf_add_char(out, '}');

@@ -338,11 +338,6 @@ static void json_map(struct reader *reader, struct buf *out, const struct field 
         if ((field->flags & FIELD_HIDDEN) != 0 || value.type == VALUE_NIL) {
             skip(reader, value);
         } else if (fits(field, &value)) {
-            if (UNLIKELY(field->alias != NULL)) {
-                struct reader again = *reader;
-                json_out_key(out, field->alias);
-                json_value(&again, out, field, value);
-            }
             json_out_key(out, field->name);
             json_value(reader, out, field, value);
         } else {

@@ -472,8 +472,7 @@ static bool scan_any(struct scanner *s, int levels_left)
 static const struct field *find_sub(const struct field *fields, struct bytes name)
 {
     for (; fields->name != NULL; fields++) {
-        if (fields->sub != NULL &&
-            (bytes_is(name, fields->name) || (fields->alias != NULL && bytes_is(name, fields->alias)))) {
+        if (fields->sub != NULL && bytes_is(name, fields->name)) {
             return fields->sub;
         }
     }

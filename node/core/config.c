@@ -88,7 +88,6 @@ const struct flag config_flags[] = {
             "standard: refuse guessable new passwords, except at facades whose clients cannot show the reason; strict: "
             "everywhere; basic: nowhere",
             setting_password_policy, .is_live = true, .is_cluster_wide = true),
-    SWITCH("found", DEPRECATED, found, "deprecated: use --bootstrap", .successor = "bootstrap", .is_action = true),
     SWITCH("bootstrap", PLACEMENT, found,
            "bootstrap the cluster now, without waiting for the other nodes of --join; use it on one node, once",
            .is_action = true),
@@ -256,7 +255,7 @@ const struct flag config_flags[] = {
            "with less free disk space, new data is refused"),
     NUMBER("log-segment-mib", TUNING, log_segment_mib, LIMIT_SEGMENT_MIB_MIN, 1024, LIMIT_SEGMENT_MIB,
            "size of each segment file of the write-ahead log"),
-    NUMBER("log-segment-kib", DEPRECATED, log_segment_kib, 0, 4096, 0,
+    NUMBER("log-segment-kib", TESTS, log_segment_kib, 0, 4096, 0,
            "for tests: a smaller segment size, in place of --log-segment-mib; 0: off"),
     NUMBER("log-keep-mib", TUNING, log_keep_mib, 0, 1048576, LIMIT_LOG_KEEP_MIB,
            "MiB of the write-ahead log kept for lagging replicas; at most a tenth of the disk"),
@@ -380,8 +379,7 @@ bool config_change(struct config *config, const struct config *fresh, struct buf
     for (size_t i = 0; i < ARRAY_LEN(config_flags); i++) {
         const void *from = (const char *)fresh + config_flags[i].offset;
         struct buf *names = config_flags[i].is_live ? changed : fixed;
-        if (config_flags[i].successor == NULL &&
-            memcmp(config_flag_member(config, &config_flags[i]), from, size_of(&config_flags[i])) != 0) {
+        if (memcmp(config_flag_member(config, &config_flags[i]), from, size_of(&config_flags[i])) != 0) {
             buf_printf(names, "%s%s", names->len > 0 ? ", " : "", config_flags[i].name);
             if (names == changed) {
                 memcpy(config_flag_member(config, &config_flags[i]), from, size_of(&config_flags[i]));

@@ -29,7 +29,7 @@ static const char *const headings[FLAG_GROUPS] = {
     [FLAGS_FACADES] = "Facades",
     [FLAGS_RECOVERY] = "Scrub and recovery",
     [FLAGS_TUNING] = "Tuning",
-    [FLAGS_DEPRECATED] = "Deprecated, or for tests",
+    [FLAGS_TESTS] = "For tests",
 };
 
 static const char footer[] =

@@ -30,7 +30,7 @@ enum flag_group {
     FLAGS_FACADES,
     FLAGS_RECOVERY,
     FLAGS_TUNING,
-    FLAGS_DEPRECATED,
+    FLAGS_TESTS,
     FLAG_GROUPS
 };
 
@@ -44,9 +44,6 @@ struct flag {
     const char *help;
     /* Whether a text is good; if not, *why says what is. NULL: any text is good. */
     bool (*check)(const char *value, struct buf *why);
-    /* Set for a deprecated name. Its row has the same member and comes first, so in the environment the new one wins.
-     */
-    const char *successor;
     bool is_live;   /* SIGHUP applies it (node/reload.h) */
     bool is_action; /* it concerns one invocation, so printed and example files leave it out */
     bool is_label;  /* text that is only shown to users */

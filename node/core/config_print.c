@@ -54,7 +54,7 @@ void config_list(const struct config *config, void (*visit)(void *data, const st
         const char *value = (const char *)config + flag->offset;
         struct config_item item = {.name = flag->name, .is_reloadable = flag->is_live};
         char text[24];
-        if (flag->successor != NULL || is_unused_switch(config, flag)) {
+        if (is_unused_switch(config, flag)) {
             continue;
         }
         struct buf help = {0};
@@ -87,7 +87,7 @@ void config_example(struct buf *out)
                      "# Check this file with: belfry serve --config FILE --check-config\n");
     for (size_t i = 0; i < config_flags_len; i++) {
         const struct flag *flag = &config_flags[i];
-        if (flag->is_action || flag->successor != NULL) {
+        if (flag->is_action) {
             continue;
         }
         buf_add_lit(out, "\n# ");

@@ -65,12 +65,11 @@ static void add_unknown(const struct reading *in, struct bytes name, struct buf 
                          "changelog.\n");
         return;
     }
-    const char *meant = similar->successor != NULL ? similar->successor : similar->name;
     buf_add_lit(out, "; did you mean ");
     if (in->said >= SAID_LINE) {
-        buf_add_str(out, meant);
+        buf_add_str(out, similar->name);
     } else {
-        add_place(in->config, in->said, meant, out);
+        add_place(in->config, in->said, similar->name, out);
     }
     buf_add_lit(out, "?\n");
 }
@@ -292,12 +291,7 @@ static void set_from_line(struct reading *in, const struct flag *flag, struct by
 /* Appending a line to override an earlier one works, so this is not an error. */
 static void warn_if_repeated(const struct reading *in, const struct flag *flag)
 {
-    unsigned before = SAID_DEFAULT;
-    for (size_t i = 0; i < config_flags_len; i++) {
-        if (config_flags[i].offset == flag->offset && in->config->said[i] > before) { /* also by a deprecated name */
-            before = in->config->said[i];
-        }
-    }
+    const unsigned before = in->config->said[flag - config_flags];
     if (before >= SAID_LINE && flag->type != FLAG_LIST) {
         add_place(in->config, in->said, flag->name, in->warnings);
         buf_printf(in->warnings, ": also set in line %u, which is ignored; keep one line\n", before - SAID_LINE);

@@ -45,7 +45,7 @@ static void test_flags_over_environment_over_file(void **state)
     assert_int_equal(setenv("BELFRY_MAILBOX_LIMIT", "6", 1), 0);
     assert_int_equal(setenv("BELFRY_BALANCE", "least_connections", 1), 0);
     assert_int_equal(setenv("BELFRY_ARGON2_PASSES", "2", 1), 0); /* a name with a digit */
-    assert_int_equal(parse("--config @ --mailbox-limit 7 --found", &config, &refused), OK);
+    assert_int_equal(parse("--config @ --mailbox-limit 7 --bootstrap", &config, &refused), OK);
     assert_int_equal(config.workers, 3);
     assert_int_equal(config.mailbox_limit, 7);
     assert_string_equal(config.balance, "least_connections");
@@ -61,32 +61,6 @@ static void test_flags_over_environment_over_file(void **state)
     buf_free(&refused);
 }
 
-static void test_deprecated_names_set_the_same_settings(void **state)
-{
-    (void)state;
-    static struct config config;
-    struct buf refused = {0};
-    static const char *const names[][2] = {{"found", "BELFRY_FOUND"}, {"bootstrap", "BELFRY_BOOTSTRAP"}};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        char text[128];
-        (void)snprintf(text, sizeof text, "--%s", names[i][0]);
-        assert_int_equal(parse(text, &config, &refused), OK);
-        assert_true(config.found);
-
-        (void)snprintf(text, sizeof text, "%s = true\n", names[i][0]);
-        write_file(text);
-        assert_int_equal(parse("--config @", &config, &refused), OK);
-        assert_true(config.found);
-
-        /* The environment overrides the file, whichever name each uses. */
-        assert_int_equal(setenv(names[1 - i][1], "false", 1), 0);
-        assert_int_equal(parse("--config @", &config, &refused), OK);
-        assert_false(config.found);
-        assert_int_equal(unsetenv(names[1 - i][1]), 0);
-    }
-    buf_free(&refused);
-}
-
 static void test_all_that_is_refused_is_named_with_its_place(void **state)
 {
     (void)state;
@@ -99,7 +73,7 @@ static void test_all_that_is_refused_is_named_with_its_place(void **state)
                 {"balance = foo", "balance: 'foo' is not round_robin"},
                 {"partitions = 0", "partitions: '0' is not a number from 1 to 256"},
                 {"workers = many", "workers: 'many' is not a number from 1 to 64"},
-                {"found = yes", "found: 'yes' is not true or false"},
+                {"bootstrap = yes", "bootstrap: 'yes' is not true or false"},
                 {"listen = 127.0.0.1:99999", "listen: "},
                 {"listen = localhost", "listen: "},
                 {"listen = h1:80", "listen: 'h1' is a name"},
@@ -257,7 +231,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_flags_over_environment_over_file),
-        cmocka_unit_test(test_deprecated_names_set_the_same_settings),
         cmocka_unit_test(test_all_that_is_refused_is_named_with_its_place),
         cmocka_unit_test(test_addresses_that_do_not_fit_together),
         cmocka_unit_test(test_what_changes_at_once_and_what_needs_a_restart),

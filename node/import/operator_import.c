@@ -222,7 +222,7 @@ static int send_all(struct import *import, int type, const json_t *things)
             bool full =
                 json_array_size(import->batch) == LIMIT_IMPORT_THINGS || import->body.len + strlen(json) > BODY_BYTES;
             end = full ? flush(import, type) : END_GOOD;
-            buf_add_str(&import->body, import->body.len == 0 ? "{\"things\":[" : ",");
+            buf_add_str(&import->body, import->body.len == 0 ? "{\"records\":[" : ",");
             buf_add_str(&import->body, json);
             CHECK(json_array_append(import->batch, thing) == 0);
         }
@@ -393,7 +393,7 @@ int operator_import(struct line *line)
         return END_FAILED;
     }
     struct import import = {.line = line, .batch = json_array()};
-    (void)snprintf(import.path, sizeof import.path, "/v1/cluster/products/%s/things", product_names[product]);
+    (void)snprintf(import.path, sizeof import.path, "/v1/cluster/products/%s/records", product_names[product]);
     dump_convert((enum product)product, tables, &import.file);
     json_decref(tables);
     for (int type = 0; type < THING_TYPES; type++) {

@@ -31,7 +31,6 @@ struct user_import {
     struct user_file file;
     struct user_conversion conversion;
     struct user_checker checker;
-    bool is_legacy; /* the cluster knows only the members of command version 5 */
     struct queued_user queue[LIMIT_IMPORT_USERS];
     size_t queued;
     size_t batch_max; /* halved after a failure, so that a slow cluster gets requests that it can finish in time */
@@ -82,10 +81,6 @@ static void print_notes(const struct user_import *import)
     if (import->need_administrator > 0) {
         report_line("note: users who need an administrator's password link: %zu", import->need_administrator);
     }
-    if (import->is_legacy) {
-        report_line(
-            "note: the cluster takes no identities or second factors yet; finish its upgrade, and import again");
-    }
     buf_free(&names);
 }
 
@@ -110,29 +105,6 @@ static void print_counts(const struct user_import *import)
 }
 
 /* ---- requests ---- */
-
-/* Such a cluster cannot note what was left behind. So those users get neither a password nor a verified address. */
-static void make_legacy(json_t *user)
-{
-    bool has_factor = is_true(user, "has_second_factor") || member_text(user, "totp_secret").len > 0;
-    bool has_provider = is_true(user, "uses_provider") || member_text(user, "oidc_subject").len > 0;
-    if (has_factor) {
-        CHECK(json_object_set_new(user, "password_hash", json_string("")) == 0);
-    }
-    if (has_factor || (has_provider && member_text(user, "password_hash").len == 0)) {
-        (void)json_object_del(user, "email_verified");
-    }
-    if (is_true(user, "only_disables")) { /* without names it is refused, and creates no account */
-        (void)json_object_del(user, "username");
-        (void)json_object_del(user, "email");
-        CHECK(json_object_set_new(user, "disabled", json_true()) == 0);
-    }
-    for (const struct field *field = imported_user_fields; field->name != NULL; field++) {
-        if (field->since != 0) {
-            (void)json_object_del(user, field->name);
-        }
-    }
-}
 
 /* A request takes each id once, and a line that disables may repeat one. */
 static size_t batch_len(const struct user_import *import)
@@ -159,9 +131,6 @@ static int post_users(struct user_import *import, size_t count, struct buf *resp
     }
     json_out_open(&body, "users", '[');
     for (size_t i = 0; i < count; i++) {
-        if (import->is_legacy) {
-            make_legacy(import->queue[i].user);
-        }
         char *json = json_dumps(import->queue[i].user, JSON_COMPACT | JSON_SORT_KEYS);
         CHECK(json != NULL);
         json_out_raw(&body, NULL, bytes_str(json));
@@ -232,14 +201,11 @@ static int flush(struct user_import *import)
         size_t count = batch_len(import);
         int status = post_users(import, count, &body);
         json_t *response = body.len == 0 ? NULL : json_parse(buf_bytes(&body), 0, NULL);
-        bool is_too_new = status == 422 || member_has(response, "code", err_code(ERR_UPGRADING));
-        bool is_transient = (status == 429 || status == 503 || status == 504) && !is_too_new;
+        bool is_transient = status == 429 || status == 503 || status == 504;
         if (status == 200) {
             end = record_results(import, json_object_get(response, "results"), count);
             import->batch_max = MIN(import->batch_max + 1, LIMIT_IMPORT_USERS);
             tries = 0;
-        } else if (is_too_new && !import->is_legacy) {
-            import->is_legacy = true;
         } else if (is_transient && tries < TRIES_MAX) {
             if (status != 429) {
                 import->batch_max = (import->batch_max + 1) / 2;
@@ -247,7 +213,7 @@ static int flush(struct user_import *import)
             (void)sleep(1);
         } else {
             end = operator_answer(import->command, status, &body,
-                                  "this node runs an older release, or does not serve the admin API at this address");
+                                  "this node does not serve the admin API at this address");
             end = MAX(end, END_FAILED);
         }
         json_decref(response);

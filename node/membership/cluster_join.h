@@ -12,7 +12,7 @@
  * A gateway is no founder. It tells the others so, and joins the cluster that they found.
  *
  * Otherwise the node waits, without limit, and says in its log and over HTTP for which nodes
- * (node/membership/waiting_room.h). A node that belongs to a cluster never uses this code again. With --found, the
+ * (node/membership/waiting_room.h). A node that belongs to a cluster never uses this code again. With --bootstrap, the
  * nodes that answer count as all, and callers without a leader are ignored. If the others do not take part, the node
  * founds the cluster alone. */
 #ifndef BELFRY_CLUSTER_JOIN_H

@@ -19,6 +19,12 @@ static const char *const type_names[] = {
     [TYPE_WHEN] = "when",     [TYPE_ID] = "id",           [TYPE_ENUM] = "enum",       [TYPE_BYTES] = "bytes",
     [TYPE_OBJECT] = "object", [TYPE_STRINGS] = "strings", [TYPE_OBJECTS] = "objects", [TYPE_MAP] = "map"};
 
+/* A name is not stored. It is printed to show two fields that trade tags, so a renamed field keeps its first one. */
+static const char *first_name_of(const struct field *field)
+{
+    return strcmp(field->name, "permissions") == 0 ? "rights" : field->name;
+}
+
 /* In the order of the table, which is the order of the packed bytes. */
 static void describe(struct buf *line, const struct field *fields, unsigned version)
 {
@@ -28,7 +34,7 @@ static void describe(struct buf *line, const struct field *fields, unsigned vers
             continue;
         }
         CHECK(field->type < ARRAY_LEN(type_names));
-        buf_printf(line, " %u:%s:%s", field->tag, field->name, type_names[field->type]);
+        buf_printf(line, " %u:%s:%s", field->tag, first_name_of(field), type_names[field->type]);
         if (field->sub != NULL) {
             describe(line, field->sub, version);
         }

@@ -176,7 +176,7 @@ void beep_prepare_role(struct procedure *p, struct ask *ask)
     if (in->params[1].ptr != NULL && server_of(p, &server) == OK && id_parse(in->params[1], &id)) {
         (void)load_role(procedure_rows(p, id_partition(server)), server, id, &role);
     }
-    json_out_int(&ask->body, "rights", (role.rights & ~(int64_t)BEEP_RIGHTS) | (rights & BEEP_RIGHTS));
+    json_out_int(&ask->body, "permissions", (role.rights & ~(int64_t)BEEP_RIGHTS) | (rights & BEEP_RIGHTS));
 }
 
 /* ---- giving a role to several, one after the other ---- */

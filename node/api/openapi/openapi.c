@@ -424,9 +424,6 @@ static void add_op(struct buf *out, const struct subject *subject)
     buf_add_char(out, ']');
     json_out_str(out, "summary", op->summary);
     add_text(out, "description", openapi_text(op->name, "description", NULL));
-    if ((op->flags & OP_DEPRECATED) != 0) {
-        json_out_bool(out, "deprecated", true);
-    }
     if (op->completion != COMPLETION_ATOMIC) {
         static const char *const names[] = {
             [COMPLETION_BY_ALARM] = "alarm", [COMPLETION_HARMLESS] = "harmless", [COMPLETION_PARTIAL] = "partial"};

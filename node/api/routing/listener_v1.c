@@ -183,8 +183,7 @@ static enum err decode(struct request *request)
     TRY(idempotency_digests(request->http, request->match.route, request->in, request->caller.account, &request->arena,
                             &call->idem_key, &call->idem_body));
     if (call->idem_key.len > 0) {
-        unsigned known = upgrade_is_unknown(node_of(request)) ? version_own() : upgrade_version(node_of(request));
-        idempotency_hand_over(op, request->in, request->caller.account, known, &call->idem_key, &call->idem_body);
+        idempotency_hand_over(op, request->in, request->caller.account, &call->idem_key, &call->idem_body);
     }
     return OK;
 }

@@ -33,7 +33,7 @@ class Scene(Community):
     def __init__(self, node):
         super().__init__(*node.users)
         self.node, (_, self.manager, self.member) = node, node.users
-        self.managers = self.role(self.manager, rights=MANAGER, position=5, history=True)
+        self.managers = self.role(self.manager, permissions=MANAGER, position=5, history=True)
         self.low, self.folder = self.role(self.member), self.new_folder()
         self.owner.call(200, "PATCH", "/channels/" + self.general, {"parent": self.folder})
 

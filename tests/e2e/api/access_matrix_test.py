@@ -103,8 +103,8 @@ class Scene(contextlib.ExitStack):
         self.token = self.new_session()["access_token"]
         self.key = self.ada.call(201, "POST", "/api-keys", {"name": "job"})["key"]
         self.garden = Community(self.bob, self.ada, self.cy)
-        self.bob.call(200, "PATCH", f"{self.garden.path}/roles/{self.garden.id}", {"rights": SEND})
-        self.role = self.garden.role(self.ada, self.cy, rights=VIEW | INVITE | MANAGE_WEBHOOKS, history=True)
+        self.bob.call(200, "PATCH", f"{self.garden.path}/roles/{self.garden.id}", {"permissions": SEND})
+        self.role = self.garden.role(self.ada, self.cy, permissions=VIEW | INVITE | MANAGE_WEBHOOKS, history=True)
         self.channel, self.conversation = self.garden.general, self.bob.talk(self.ada)
         self.list = self.shared_list(self.bob, self.ada)
         self.cys_service = self.push_service(self.cy.client)

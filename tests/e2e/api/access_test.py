@@ -113,7 +113,7 @@ def test_disabling_lists_what_it_pauses(node, ada, bob, server):
 
 def test_an_incoming_webhook_says_why_it_is_paused(node, ada, bob):
     garden = Community(bob, ada)
-    role, path = garden.role(ada, rights=MANAGE_WEBHOOKS), f"/channels/{garden.general}/webhooks"
+    role, path = garden.role(ada, permissions=MANAGE_WEBHOOKS), f"/channels/{garden.general}/webhooks"
     address, override = ada.call(201, "POST", path, {"name": "ci"})["address"], f"/channels/{garden.general}/overrides/"
     bob.call(200, "PUT", override + role, {"deny": MANAGE_WEBHOOKS})
     assert "its creator" in expect(node.client().post(address, {"text": "refused"}), 403)["detail"]
@@ -159,7 +159,7 @@ def test_an_heir_gets_no_hidden_history(node, ada, bob):
     insider, outsider, second_account = User(node), User(node), User(node)
     garden = Community(ada, bob, insider, outsider)
     private, opened = garden.channel("private", private=True), garden.channel("opened", private=True)
-    staff = garden.role(insider, rights=0)
+    staff = garden.role(insider, permissions=0)
     ada.call(200, "PUT", f"/channels/{private}/overrides/{staff}", {"allow": VIEW, "history": True})
     file = insider.upload(private, "secret.txt")
     secret = insider.say(private, "secret", files=[file])
@@ -185,7 +185,7 @@ def test_an_heir_gets_no_hidden_history(node, ada, bob):
     second_account.call(200, "POST", garden.path + "/join")
     for user in bob, second_account:
         bob.call(204, "PUT", f"{garden.path}/members/{user.id}/roles/{staff}")
-    garden.role(insider, outsider, rights=ADMINISTRATOR)
+    garden.role(insider, outsider, permissions=ADMINISTRATOR)
     bob.call(204, "PUT", garden.path + "/owner", {"member": second_account.id})
     for user in bob, second_account, outsider:
         reads_no_secret(user)
@@ -198,7 +198,7 @@ def test_no_later_grant_opens_hidden_history(node, ada, bob, grant):
     garden = Community(ada, bob, insider, member)
     private = garden.channel("private", private=True)
     denied = [member] if "denial" in grant else []
-    staff, muted = garden.role(insider, *denied, rights=0), garden.role(*denied, rights=0)
+    staff, muted = garden.role(insider, *denied, permissions=0), garden.role(*denied, permissions=0)
     overrides, roles = f"/channels/{private}/overrides/", f"{garden.path}/members/{member.id}/roles/"
     ada.call(200, "PUT", overrides + staff, {"allow": VIEW, "history": True})
     ada.call(200, "PUT", overrides + muted, {"deny": VIEW})
@@ -227,7 +227,7 @@ def test_an_administrator_inherits_everything(node, ada, bob):
     garden = Community(ada, bob)
     private = garden.channel("private", private=True)
     ada.say(private, "secret")
-    garden.role(bob, rights=ADMINISTRATOR)
+    garden.role(bob, permissions=ADMINISTRATOR)
     bequeath(node, ada)
     assert texts(bob, private) == ["secret"]
 
@@ -248,7 +248,7 @@ def test_a_community_can_be_returned_and_refused(node, ada, bob):
 def test_an_unwilling_heir_can_delete_the_community(ada, bob):
     garden = Community(ada, bob)
     bob.call(204, "PUT", f"/users/{ada.name}/block")
-    garden.role(bob, rights=ADMINISTRATOR)
+    garden.role(bob, permissions=ADMINISTRATOR)
     ada.call(204, "DELETE", garden.path + "/members/me")
     bob.call(204, "DELETE", garden.path)
     bob.call(404, "GET", garden.path)

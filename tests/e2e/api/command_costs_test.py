@@ -227,7 +227,7 @@ def test_a_grant_check_reads_each_role_once(node):
     manage_roles, manage_channels, send = 4, 0x10, 0x80
     owner, manager, *members = (User(node) for _ in range(10))
     space = Community(owner, manager, *members)
-    space.role(manager, rights=manage_roles | manage_channels | VIEW, position=5)
+    space.role(manager, permissions=manage_roles | manage_channels | VIEW, position=5)
     roles = [space.role(*members) for _ in range(12)]
     folder = owner.call(201, "POST", space.path + "/channels", {"name": "folder", "type": "folder"})["id"]
     overrides = [{"role": user.id, "member": True, "allow": VIEW} for user in members]

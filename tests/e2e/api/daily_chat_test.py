@@ -79,8 +79,8 @@ def index(node, user, channel):
 def test_a_member_inherits_the_community(server, garden, amy, ben, cat):
     muted = User(server)
     muted.call(200, "POST", garden.path + "/join")
-    garden.role(muted, rights=0, position=9)
-    garden.role(cat, rights=MANAGE_MESSAGES, position=2)
+    garden.role(muted, permissions=0, position=9)
+    garden.role(cat, permissions=MANAGE_MESSAGES, position=2)
     ben.say(garden.general, "still here")
     for leaving, heir in ((amy, cat), (cat, ben)):  # the highest role that allows something; the oldest account
         leaving.delete_account()
@@ -103,7 +103,7 @@ def test_a_community_is_transferred(server, garden, amy, ben):
 # ---- the audit log ----
 
 def test_the_audit_log_names_no_hidden_channel(garden, amy, ben):
-    garden.role(ben, rights=MANAGE_SPACE)
+    garden.role(ben, permissions=MANAGE_SPACE)
     board, tools = garden.channel("board", private=True), garden.channel("tools")
     amy.call(200, "PATCH", "/channels/" + board, {"name": "board2"})
     amy.call(201, "POST", f"/channels/{board}/webhooks", {"name": "payroll"})
@@ -289,7 +289,7 @@ def test_reactions_of_blocked_users_are_not_counted(server, amy, ben, cat):
 # ---- bans, and disabled accounts ----
 
 def test_a_banned_users_messages_and_reactions_are_deleted(garden, amy, ben, cat):
-    garden.role(cat, rights=MANAGE_MEMBERS | MANAGE_MESSAGES)
+    garden.role(cat, permissions=MANAGE_MEMBERS | MANAGE_MESSAGES)
     rules, elsewhere, staff = amy.say(garden.general, "rules"), Community(cat, ben), garden.channel("staff")
     for _ in range(105):  # more than one command takes
         ben.say(garden.general, "spam")
@@ -330,7 +330,7 @@ def test_a_moved_community_keeps_its_rule_for_reactions(server, amy, tmp_path):
 
 
 def test_a_ban_deletes_the_users_webhooks(server, garden, amy, ben):
-    garden.role(ben, rights=MANAGE_WEBHOOKS)
+    garden.role(ben, permissions=MANAGE_WEBHOOKS)
     path = f"/channels/{garden.general}/webhooks"
     kept, revoked = (user.call(201, "POST", path, {"name": "ci"})["address"] for user in (amy, ben))
     assert [(hook["creator_id"], hook["creator"]) for hook in amy.items(path)] == [
@@ -473,7 +473,7 @@ def test_data_of_release_0_1_0(monkeypatch):
         cluster.start()
         amy, ben, cat = users = [User(node) for _ in range(3)]
         garden = Community(amy, ben, cat)
-        garden.role(ben, rights=MANAGE_SPACE | MANAGE_WEBHOOKS)
+        garden.role(ben, permissions=MANAGE_SPACE | MANAGE_WEBHOOKS)
         garden.channel("board", private=True)
         hook = ben.call(201, "POST", f"/channels/{garden.general}/webhooks", {"name": "ci"})["address"]
         group, expected = amy.talk(ben, cat), write_searched(garden, ben, cat)

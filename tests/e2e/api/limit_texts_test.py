@@ -232,5 +232,5 @@ def test_a_sign_up_invitation_that_lasts_too_long(admin):
 def test_an_imported_username_that_is_too_long(admin):
     account = {"type": "account", "id": "1", "username": "imported"}
     records = [account, {**account, "id": "2", "username": "x" * 65}]
-    results = ok(admin.post("/v1/cluster/products/minitwit/things", {"things": records}))["results"]
+    results = ok(admin.post("/v1/cluster/products/minitwit/records", {"records": records}))["results"]
     assert results[1]["note"] == "The username is too long: at most 64 characters"

@@ -81,7 +81,7 @@ def test_history_is_hidden_unless_it_is_given_or_was_read(team):
 
 def test_a_moderator_creates_a_channel_for_peers(server, team):
     amy, ben, cat, garden, _ = team
-    garden.role(ben, cat, rights=MANAGE_CHANNELS)
+    garden.role(ben, cat, permissions=MANAGE_CHANNELS)
     private = [{"role": user.id, "member": True, "allow": VIEW} for user in (ben, cat)]
     private.append({"role": garden.id, "deny": VIEW})
     made = ben.call(201, "POST", garden.path + "/channels", {"name": "two", "overrides": private})
@@ -97,7 +97,7 @@ def test_a_moderator_creates_a_channel_for_peers(server, team):
 
 def test_a_moderator_opens_nothing_to_themselves_or_a_peer(server, team):
     amy, ben, cat, garden, board = team
-    moderators, dan = garden.role(ben, cat, rights=MANAGE_CHANNELS), User(server)
+    moderators, dan = garden.role(ben, cat, permissions=MANAGE_CHANNELS), User(server)
     dan.call(200, "POST", garden.path + "/join")
     amy.say(board, "earlier")
     override(amy, board, ben, allow=VIEW)
@@ -116,7 +116,7 @@ def test_a_moderator_opens_nothing_to_themselves_or_a_peer(server, team):
 
 def test_a_denial_wins_and_nobody_lifts_their_own(team):
     amy, ben, _, garden, _ = team
-    muted = garden.role(ben, rights=MANAGE_CHANNELS)
+    muted = garden.role(ben, permissions=MANAGE_CHANNELS)
     override(amy, garden.general, ben, deny=SEND)
     override(ben, garden.general, ben, 403)
     amy.call(200, "PUT", f"/channels/{garden.general}/overrides/{muted}", {"deny": SEND})
@@ -154,7 +154,7 @@ def test_a_deleted_account_leaves_no_override(server, team):
 
 def test_an_admitted_member_keeps_the_history_that_an_heir_does_not_get(server, team):
     amy, ben, cat, garden, board = team
-    garden.role(ben, rights=SEND)  # makes Ben the heir
+    garden.role(ben, permissions=SEND)  # makes Ben the heir
     override(amy, board, cat, allow=VIEW, history=True)
     amy.say(board, "sealed")
     amy.delete_account(keep_messages=True)

@@ -150,7 +150,7 @@ class Mentions(Community):
         self.assertEqual([m["username"] for m in made["mentions"]], ["amy"])
         quiet = self.say("`@everyone`\n> @everyone")
         self.assertEqual((quiet["text"], "mentions" in quiet), ("`@everyone`\n> @everyone", False))
-        self.expect(self.amy.patch("/v1/spaces/%s/roles/%s" % (self.space, self.space), {"rights": 0x40 | 0x80 | MENTION_ALL}), 200)
+        self.expect(self.amy.patch("/v1/spaces/%s/roles/%s" % (self.space, self.space), {"permissions": 0x40 | 0x80 | MENTION_ALL}), 200)
         self.assertEqual(self.inbox(self.amy), [made["id"]])
         self.assertEqual(self.say("now @everyone", self.bob)["mentions"][0]["username"], "everyone")
 

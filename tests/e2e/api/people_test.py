@@ -430,7 +430,7 @@ class Communities(NodeTest):
         self.expect(self.cat.get(at(self.ben.user["username"], "posts")), 404)
 
     def test_a_community_goes_to_the_oldest_administrator(self):
-        role = self.expect(self.ada.post("/v1/spaces/%s/roles" % self.space, {"name": "administrators", "rights": 1}), 201).json["id"]
+        role = self.expect(self.ada.post("/v1/spaces/%s/roles" % self.space, {"name": "administrators", "permissions": 1}), 201).json["id"]
         for member in (self.cat, self.ben):
             self.expect(self.ada.put("/v1/spaces/%s/members/%s/roles/%s" % (self.space, member.user["id"], role)), 204)
         self.expect(self.ada.delete_account(), 204)

@@ -28,7 +28,7 @@ class Community:
         self.path = "/v1/spaces/" + self.id
         self.bob_id = bob.get("/v1/users/me").json["id"]
         expect(bob.post(self.path + "/join"), 200)
-        self.managers = self.role(rights=MANAGE_CHANNELS | MANAGE_ROLES, position=5)
+        self.managers = self.role(permissions=MANAGE_CHANNELS | MANAGE_ROLES, position=5)
         expect(self.give(ada, self.managers), 204)
         self.private = {"role": self.id, "allow": 0, "deny": VIEW}
 
@@ -137,7 +137,7 @@ def test_a_bad_override_creates_no_channel(garden):
 
 def test_a_misshapen_override_does_not_open_the_channel(garden):
     path = f"/v1/channels/{garden.channel(garden.private)}/overrides/{garden.id}"
-    for name, value in (("overrides", [garden.private]), ("rights", 0), ("permissions", 0)):
+    for name, value in (("overrides", [garden.private]), ("permissions", 0)):
         assert refusal(garden.ada.put(path, {name: value})) == ("/" + name, "read_only")
     assert garden.seen_by(garden.bob) == set()
 
@@ -174,7 +174,7 @@ HARMLESS = set("""
     mentions messages minitwit name owner parent pinned position provider published reactions reply_to role
     completed_at completed_by completed_by_id assignee_id owner_id
     occurrence_at second_factor snoozed_until space topic type updated_at username webhook""".split())
-RESTRICTING = {"file_bytes", "hidden", "overrides", "permissions", "rights"}
+RESTRICTING = {"file_bytes", "hidden", "overrides", "permissions"}
 
 
 @pytest.mark.generated

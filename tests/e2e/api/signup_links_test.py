@@ -60,7 +60,7 @@ def test_the_sign_up_ends_when_its_creator_goes(node, how):
     root, owner = node.login("root"), node.login("member")
     path, entry = link(owner)
     space = ok(root.post("/v1/invitations/" + entry["code"]))["id"]
-    ok(owner.patch(f"{path}/roles/{space}", {"rights": INVITE}))
+    ok(owner.patch(f"{path}/roles/{space}", {"permissions": INVITE}))
     made, creator = ok(root.post(path + "/invitations", {"signup": True})), ok(root.get("/v1/users/me"))["id"]
     guest = node.client(ok(sign_up(node, made))["access_token"])
     ok(guest.post("/v1/invitations/" + made["code"]))

@@ -58,7 +58,7 @@ class Communities(SpacesTest):
         private = self.expect(self.ada.post("/v1/spaces", {"name": "Attic", "description": "old\nthings"}), 201)
         path = private.headers["Location"]
         self.assertEqual(path, "/v1/spaces/" + private.json["id"])
-        self.assertEqual((private.json["public"], private.json["members"], private.json["rights"]), (False, 1, ALL))
+        self.assertEqual((private.json["public"], private.json["members"], private.json["permissions"]), (False, 1, ALL))
         self.assertEqual(private.json["owner"], self.ada.user["username"])
         read = self.expect(self.ada.get(path), 200)
         self.assertEqual(read.json, private.json)
@@ -69,7 +69,7 @@ class Communities(SpacesTest):
         changed = self.expect(self.ada.patch(path, {"name": "Cellar", "public": True}, headers={"If-Match": read.headers["ETag"]}), 200)
         self.assertEqual((changed.json["name"], changed.json["description"]), ("Cellar", "old\nthings"))
         self.expect(self.ada.patch(path, {"name": "Roof"}, headers={"If-Match": read.headers["ETag"]}), 412)
-        self.assertEqual(self.expect(self.ben.get(path), 200).json["rights"], 0)
+        self.assertEqual(self.expect(self.ben.get(path), 200).json["permissions"], 0)
         self.expect(self.ben.patch(path, {"name": "mine"}), 403)
         self.expect(self.ben.delete(path), 403)
         self.expect(self.ada.delete(path), 204)
@@ -113,7 +113,7 @@ class Channels(SpacesTest):
     def test_text_voice_and_folders(self):
         made = self.expect(self.ada.post(self.path + "/channels", {"name": "general"}), 201)
         general = made.json
-        self.assertEqual((general["type"], general["space"], general["rights"], general["overrides"]), ("text", self.space["id"], ALL, []))
+        self.assertEqual((general["type"], general["space"], general["permissions"], general["overrides"]), ("text", self.space["id"], ALL, []))
         self.assertEqual(made.headers["Location"], "/v1/channels/" + general["id"])
         folder = self.channel(name="rooms", type="folder", position=2)
         talk = self.channel(name="talk", type="voice", parent=folder["id"], position=1)
@@ -183,7 +183,7 @@ class Channels(SpacesTest):
     def test_nor_is_it_read_when_a_channel_leaves_a_folder_that_says_nothing(self):
         path = "/v1/channels/" + self.channel(parent=self.channel(name="f", type="folder")["id"])["id"]
         self.expect(self.ada.put(path + "/overrides/" + self.space["id"], {"allow": VIEW}), 200)
-        self.expect(self.ada.patch("%s/roles/%s" % (self.path, self.space["id"]), {"rights": 0}), 200)
+        self.expect(self.ada.patch("%s/roles/%s" % (self.path, self.space["id"]), {"permissions": 0}), 200)
         self.make(self.ada, path + "/messages", text="secret")
         self.expect(self.ben.get(path + "/messages"), 404)
         self.expect(self.ada.patch(path, {"parent": None}), 200)
@@ -194,7 +194,7 @@ class Channels(SpacesTest):
         path = "/v1/channels/%s" % self.channel()["id"]
         self.expect(self.ada.put(path + "/overrides/" + loud["id"], {"allow": SEND}), 200)
         self.expect(self.ada.put(path + "/overrides/" + quiet["id"], {"deny": SEND}), 200)
-        self.assertEqual([c.get(path).json["rights"] & SEND for c in (self.ada, self.ben, self.cat)], [SEND, 0, 0])
+        self.assertEqual([c.get(path).json["permissions"] & SEND for c in (self.ada, self.ben, self.cat)], [SEND, 0, 0])
 
     def test_a_private_folder_hides_what_is_in_it(self):
         folder = self.channel(name="staff", type="folder")
@@ -241,7 +241,7 @@ class Members(SpacesTest):
         ben, ada = (self.path + "/members/" + self.id_of(who) for who in (self.ben, self.ada))
         channel = "/v1/channels/" + self.channel()["id"]
         self.expect(self.cat.delete(ben), 403)
-        self.role(self.cat, rights=MANAGE_MEMBERS, position=2)
+        self.role(self.cat, permissions=MANAGE_MEMBERS, position=2)
         self.expect(self.ben.get(channel), 200)
         self.expect(self.cat.delete(ada), 403)
         self.expect(self.cat.delete(ben), 204)
@@ -251,13 +251,13 @@ class Members(SpacesTest):
 
     def test_the_last_administrator_stays(self):
         self.expect(self.ada.delete(self.path + "/members/me"), 409)
-        self.role(self.ben, rights=ADMINISTRATOR)
+        self.role(self.ben, permissions=ADMINISTRATOR)
         self.expect(self.ada.delete(self.path + "/members/me"), 204)
         self.assertEqual(self.ben.get(self.path).json["owner"], self.ben.user["username"])
         self.expect(self.ben.delete(self.path + "/members/me"), 409)
 
     def test_two_who_leave_at_once_leave_one_behind(self):
-        self.role(self.ben, rights=ADMINISTRATOR)
+        self.role(self.ben, permissions=ADMINISTRATOR)
         answers = []
         leaving = [threading.Thread(target=lambda who=who: answers.append(who.delete(self.path + "/members/me").status)) for who in (self.ada, self.ben)]
         for thread in leaving:
@@ -270,32 +270,32 @@ class Members(SpacesTest):
     def test_with_an_account_its_memberships_go(self):
         self.expect(self.cat.delete_account(), 204)
         self.assertEqual(self.names(), ["ada", "ben"])
-        self.role(self.ben, rights=ADMINISTRATOR)
+        self.role(self.ben, permissions=ADMINISTRATOR)
         lonely = self.make(self.ada, "/v1/spaces", name="lonely", public=True)
         self.expect(self.ada.delete_account(), 204)
         self.assertEqual(self.names(self.ben), ["ben"])
-        self.assertEqual(self.ben.get(self.path).json["rights"], ALL)
+        self.assertEqual(self.ben.get(self.path).json["permissions"], ALL)
         self.expect(self.ben.get("/v1/spaces/" + lonely["id"]), 404)
 
 
 class Roles(SpacesTest):
     def test_made_given_changed_and_deleted(self):
-        role = self.role(self.ben, name="Moderators", colour="#1e90ff", rights=MANAGE_CHANNELS, position=5)
-        self.assertEqual((role["name"], role["colour"], role["rights"], role["position"]), ("Moderators", "#1e90ff", MANAGE_CHANNELS, 5))
+        role = self.role(self.ben, name="Moderators", colour="#1e90ff", permissions=MANAGE_CHANNELS, position=5)
+        self.assertEqual((role["name"], role["colour"], role["permissions"], role["position"]), ("Moderators", "#1e90ff", MANAGE_CHANNELS, 5))
         self.assertEqual([r["name"] for r in self.ben.get(self.path + "/roles").json["items"]], ["Moderators", "everybody"])
         self.assertEqual(self.ada.get(self.path + "/members?q=ben").json["items"][0]["roles"], [role["id"]])
         self.make(self.ben, self.path + "/channels", name="by ben")
         path = "%s/roles/%s" % (self.path, role["id"])
-        self.assertEqual(self.expect(self.ada.patch(path, {"rights": 0, "colour": None}), 200).json["rights"], 0)
+        self.assertEqual(self.expect(self.ada.patch(path, {"permissions": 0, "colour": None}), 200).json["permissions"], 0)
         self.expect(self.ben.post(self.path + "/channels", {"name": "x"}), 403)
         self.expect(self.ada.delete(path), 204)
         wait_until("nobody to have it", lambda: self.ada.get(self.path + "/members?q=ben").json["items"][0]["roles"] == [])
         self.invalid(self.ada.post(self.path + "/roles", {"name": "x", "colour": "#12345g"}), "/colour")
         everybody = "%s/roles/%s" % (self.path, self.space["id"])
-        self.invalid(self.ada.patch(everybody, {"rights": ADMINISTRATOR}), "/rights")
+        self.invalid(self.ada.patch(everybody, {"permissions": ADMINISTRATOR}), "/rights")
         self.invalid(self.ada.patch(everybody, {"position": 3}), "/position")
         self.expect(self.ada.delete(everybody), 409)
-        self.expect(self.ada.patch(everybody, {"rights": 0}), 200)
+        self.expect(self.ada.patch(everybody, {"permissions": 0}), 200)
         self.assertEqual((self.sees(self.cat), self.sees(self.ada)), ([], ["by ben"]))
 
     def test_there_is_a_limit(self):
@@ -305,14 +305,14 @@ class Roles(SpacesTest):
 
     def test_nobody_grants_what_he_lacks_nor_changes_what_is_above_him(self):
         high = self.role(name="high", position=9)
-        own = self.role(self.ben, name="own", rights=MANAGE_ROLES, position=5)
-        low = self.role(name="low", position=3, rights=INVITE)
-        strong = self.role(name="strong", position=2, rights=MANAGE_MEMBERS)
+        own = self.role(self.ben, name="own", permissions=MANAGE_ROLES, position=5)
+        low = self.role(name="low", position=3, permissions=INVITE)
+        strong = self.role(name="strong", position=2, permissions=MANAGE_MEMBERS)
         roles = self.path + "/roles"
-        self.expect(self.ben.post(roles, {"name": "x", "rights": ADMINISTRATOR}), 403)
-        self.expect(self.ben.post(roles, {"name": "x", "rights": MANAGE_MEMBERS}), 403)
+        self.expect(self.ben.post(roles, {"name": "x", "permissions": ADMINISTRATOR}), 403)
+        self.expect(self.ben.post(roles, {"name": "x", "permissions": MANAGE_MEMBERS}), 403)
         self.expect(self.ben.post(roles, {"name": "x", "position": 5}), 403)
-        for role, change in ((high, {"name": "x"}), (own, {"name": "x"}), (low, {"position": 5}), (low, {"rights": MANAGE_MEMBERS})):
+        for role, change in ((high, {"name": "x"}), (own, {"name": "x"}), (low, {"position": 5}), (low, {"permissions": MANAGE_MEMBERS})):
             self.expect(self.ben.patch(roles + "/" + role["id"], change), 403)
         self.expect(self.ben.patch(roles + "/" + low["id"], {"name": "x", "position": 4}), 200)
         for role, status in ((high, 403), (own, 403), (strong, 403), (low, 204)):
@@ -351,7 +351,7 @@ class Muted(SpacesTest):
         self.assertIn("appeals", self.sees(self.ben))
 
     def test_also_when_he_comes_back(self):
-        self.role(self.ben, rights=MANAGE_CHANNELS)
+        self.role(self.ben, permissions=MANAGE_CHANNELS)
         self.come_back()
         self.check(403, roles=[self.muted])
         self.expect(self.ada.delete(self.member), 204)
@@ -404,7 +404,7 @@ class Invitations(SpacesTest):
     def test_into_a_private_community(self):
         code = self.invite()
         shown = self.expect(self.ben.get(code), 200).json
-        self.assertEqual((shown["name"], shown["members"], shown["rights"]), ("Attic", 1, 0))
+        self.assertEqual((shown["name"], shown["members"], shown["permissions"]), ("Attic", 1, 0))
         self.expect(self.ben.get(self.attic_path), 404)
         self.assertEqual(self.expect(self.ben.post(code), 200).json["members"], 2)
         self.expect(self.ben.get(self.attic_path), 200)
@@ -435,7 +435,7 @@ class Invitations(SpacesTest):
     def test_worth_what_its_maker_may_do(self):
         self.expect(self.ben.post(self.invite()), 200)
         everybody = "%s/roles/%s" % (self.attic_path, self.attic["id"])
-        self.expect(self.ada.patch(everybody, {"rights": VIEW | INVITE}), 200)
+        self.expect(self.ada.patch(everybody, {"permissions": VIEW | INVITE}), 200)
         code = self.invite(self.ben)
         self.expect(self.cat.get(code), 200)
         self.expect(self.ada.delete("%s/members/%s" % (self.attic_path, self.id_of(self.ben))), 204)
@@ -455,7 +455,7 @@ class Moderation(SpacesTest):
         dan = "%s/bans/%s" % (self.path, self.id_of(self.dan))
         code = "/v1/invitations/" + self.make(self.ada, self.path + "/invitations")["code"]
         self.expect(self.cat.put(ben, {}), 403)
-        self.role(self.cat, rights=MANAGE_MEMBERS, position=2)
+        self.role(self.cat, permissions=MANAGE_MEMBERS, position=2)
         self.expect(self.cat.put("%s/bans/%s" % (self.path, self.id_of(self.ada)), {}), 403)
         self.expect(self.cat.put("%s/bans/%s" % (self.path, self.id_of(self.cat)), {}), 403)
         self.expect(self.cat.put("%s/bans/%s" % (self.path, self.space["id"]), {}), 404)
@@ -479,7 +479,7 @@ class Moderation(SpacesTest):
         self.assertEqual(self.cat.get(self.path + "/bans").json["items"], [])
 
     def test_the_audit(self):
-        role = self.role(self.cat, name="Hoe", rights=MANAGE_MEMBERS, position=2)
+        role = self.role(self.cat, name="Hoe", permissions=MANAGE_MEMBERS, position=2)
         self.expect(self.cat.delete("%s/members/%s" % (self.path, self.id_of(self.ben))), 204)
         self.expect(self.cat.get(self.path + "/audit"), 403)
         lines = self.expect(self.ada.get(self.path + "/audit"), 200).json["items"]

@@ -188,7 +188,7 @@ class LateNetwork(HostsTest):
 
     def test_a_newcomer_joins_the_cluster_of_several_whoever_answers_first(self):
         h1, h2, h3, h4 = self.hosts
-        h1.launch("--join", "h1:9080,h4:9080", "--found")
+        h1.launch("--join", "h1:9080,h4:9080", "--bootstrap")
         self.wait_ready(h1)  # it waits for nobody
         h4.launch("--join", "h1:9080,h4:9080")
         h2.launch()

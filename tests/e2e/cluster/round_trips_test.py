@@ -326,7 +326,7 @@ SHORT = {"exportSpace", "listBans", "listChannelWebhooks", "listChannels", "list
          "listReceivedInvitations", "listUserSessions", "suggestPeople", "listCredentialTypes",
          "exportTopic"}  # its page ends with the partition
 EMPTY = {"listApiKeys", "listConsumers", "listNotificationSettings", "listPausedWebhooks", "listUserApiKeys",
-         "listAppPasswords", "listIdentities", "listImportedRecords", "listImportedThings", "listMails", "listJobs",
+         "listAppPasswords", "listIdentities", "listImportedRecords", "listMails", "listJobs",
          "listProviders", "listPushSubscriptions", "listScriptRuns", "listScripts", "listSignupInvitations",
          "listTenants", "listTenantSettings"}
 

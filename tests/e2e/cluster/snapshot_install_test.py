@@ -76,11 +76,11 @@ def write_and_truncate(node, user, mib):
     """Writes that much, and waits until the node has dropped what it may drop of its log."""
     for _ in range(mib * MIB // 60000):
         assert user.post("/v1/reminders", {"title": "large", "content": "x" * 60000}).status == 201
-    points = node.metric("belfry_durable_points_total")
+    points = node.metric("belfry_checkpoints_total")
 
     def has_checkpointed():
         assert user.post("/v1/reminders", {"title": "small"}).status == 201
-        return node.metric("belfry_durable_points_total") >= points + 5
+        return node.metric("belfry_checkpoints_total") >= points + 5
     wait("five more checkpoints", has_checkpointed)
 
 

@@ -440,7 +440,7 @@ class OneNode(Work):
         page.js("""outage => {
             const real = fetch, body = {since: outage.from, writes_s: 9, missed_s: 1, outages: [outage]}
             window.fetch = (url, ...rest) => url.endsWith("/availability") ? Response.json(body) : real(url, ...rest)
-        }""", {"from": "2020-01-01T12:00:00.000Z", "to": "2020-01-01T12:00:01.010Z", "why": "x", "reason": "leaders"})
+        }""", {"from": "2020-01-01T12:00:00.000Z", "to": "2020-01-01T12:00:01.010Z", "reason": "leaders"})
         page.js(GO, "/operate")
         page.sees("2020 · unavailable for 1.01 sec · cause: leaders")
 

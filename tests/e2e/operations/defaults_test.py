@@ -21,7 +21,7 @@ def test_a_printed_file_keeps_a_node_private(tmp_path):
 
 def test_the_example_file_has_every_setting_and_sets_none():
     example = succeeds("serve", "--example-config")
-    flags = {flag[2:] for flag, text in OPTION.findall(succeeds("serve", "--help-all")) if "deprecated" not in text}
+    flags = {flag[2:] for flag, _ in OPTION.findall(succeeds("serve", "--help-all"))}
     missing = flags - set(re.findall(r"^#(\S+) = ", example, re.M))
     assert missing == {"bootstrap", "config", "print-config", "example-config", "check-config"}
     assert not re.findall(r"^[^#\n]", example, re.M)

@@ -251,7 +251,7 @@ class Products(ImportTest):
                          {"folder": ("folder", None), "general": ("text", channels["folder"]["id"]), "voice": ("voice", None)})
         self.assertEqual([(m["nickname"], len(m["roles"]), m["joined_at"]) for m in own.get(space + "/members").json["items"]],
                          [("WES", 0, "2024-05-01T10:00:01.250Z"), ("XIA", 1, "2024-05-01T10:00:03.250Z")])
-        self.assertEqual(own.get(space).json["rights"] & 0xfff, 0x8c0 | 0x410)
+        self.assertEqual(own.get(space).json["permissions"] & 0xfff, 0x8c0 | 0x410)
         general = "/channels/%s/messages" % channels["general"]["id"]
         self.expect(xia.write(channels["general"]["id"], "new here"), 201)
         shown = xia.get(general).json
@@ -282,7 +282,7 @@ class Products(ImportTest):
                          {"space": {"changed": 1}, "holder": {"removed": 1}, "folder": {"removed": 1}, "channel": {"changed": 1}, "friend": {"removed": 1},
                           "message": {"new": 1, "changed": 1, "removed": 1}})
         wait_until("search knows them", lambda: [found(word) for word in ("straggler", "corrected", "left")] == [["straggler"], ["corrected"], []])
-        self.assertEqual((own.get(space).json["name"], own.get(space).json["rights"] & 0xfff), ("Renamed", 0x8c0))
+        self.assertEqual((own.get(space).json["name"], own.get(space).json["permissions"] & 0xfff), ("Renamed", 0x8c0))
         del db["members"][1], db["member_role"][0]
         self.assertEqual(self.bring("beep", pg_dump(**db), "--prune")["member"], {"same": 1, "removed": 1})
         self.expect(own.get(space), 404)
@@ -292,8 +292,8 @@ class Hostile(ImportTest):
     def test_only_administrators(self):
         user, admin = self.node.signup("user"), self.node.signup("boss")
         succeeds("admin", "boss", "--data", self.node.data)
-        admin, path = self.enter("boss", "correct horse"), "/v1/cluster/products/chat/things"
-        body = {"things": [{"type": "account", "id": str(i), "username": "sneak%d" % i, "password_hash": BCRYPT["U*U"]} for i in (1, 2, 3)]}
+        admin, path = self.enter("boss", "correct horse"), "/v1/cluster/products/chat/records"
+        body = {"records": [{"type": "account", "id": str(i), "username": "sneak%d" % i, "password_hash": BCRYPT["U*U"]} for i in (1, 2, 3)]}
         for client, status in ((self.node.client(), 401), (user, 403)):
             self.expect(client.post(path, body), status)
             self.expect(client.get(path), status)
@@ -306,9 +306,9 @@ class Hostile(ImportTest):
         # Things without what they need, and with what they cannot have.
         types = "account follow post reminder space role member holder folder channel friend conversation message".split()
         for more in ({}, {"owner": "1", "other": "1", "place": "1", "parent": "1", "members": ["1", "1"], "name": "n", "created_at": "9999-12-31T23:59:59Z"}):
-            results = admin.post(path, {"things": [{"type": t, "id": "7", **more} for t in types]}).json["results"]
+            results = admin.post(path, {"records": [{"type": t, "id": "7", **more} for t in types]}).json["results"]
             self.assertEqual([r["outcome"] for r in results], ["refused"] * len(types), results)
-        self.assertEqual(admin.post(path, {"things": [{"type": "account", "id": "1", "gone": True}]}).json["results"][0]["outcome"], "refused")
+        self.assertEqual(admin.post(path, {"records": [{"type": "account", "id": "1", "gone": True}]}).json["results"][0]["outcome"], "refused")
 
     def test_nobody_gets_an_account_of_another(self):
         self.node.signup("ada")
@@ -347,7 +347,7 @@ class Hostile(ImportTest):
         bo = self.enter("bo-beep", "pw")
         self.node.signup("chief")
         succeeds("admin", "chief", "--data", self.node.data)
-        here = {item["id"]: item.get("here") for item in self.enter("chief", "correct horse").get("/v1/cluster/products/beep/things").json["items"]}
+        here = {item["id"]: item.get("here") for item in self.enter("chief", "correct horse").get("/v1/cluster/products/beep/records").json["items"]}
         # A friendship has no direction, and its conversation outlives it.
         db["friends"].insert(0, {"user_id": "al", "friend_id": "bo"})
         self.assertEqual(self.bring("beep", pg_dump(**db), "--prune")["friend"], {"same": 1})

@@ -151,8 +151,6 @@ class Together(ClusterTest):
             return belfry("status", "--data", node.data).stdout
         def samples(i):  # of the first node, as that one knows them
             nodes = cluster.nodes[i].client(user.token).get("/v1/cluster/traffic").json["nodes"]
-            for sample in (sample for about in nodes for sample in about["samples"]):
-                self.assertEqual((sample["p50_us"], sample["p99_us"]), (sample["half_us"], sample["most_us"]))
             return {sample["at"] for about in nodes if about["id"] == ids[0] for sample in about["samples"]}
         before = cluster.wait("the first sample", lambda: samples(0))
         self.assertNotIn("advice", status(cluster.nodes[0]))
@@ -167,13 +165,12 @@ class Together(ClusterTest):
             nodes = {node["id"]: node for node in page["nodes"]}
             over = all("to" in outage for node in page["nodes"] for outage in node.get("outages", [{}]))
             # Until the two tell again, the first node shows what they told before the kill, perhaps with an outage of a busy machine.
-            told = sum(any(outage["why"] == "ended unexpectedly" for outage in node.get("outages", [])) for node in page["nodes"])
+            told = sum(any(outage["reason"] == "ended unexpectedly" for outage in node.get("outages", [])) for node in page["nodes"])
             return len(nodes) == 3 and over and told >= 2 and (page, [nodes[i] for i in ids])
         page, nodes = cluster.wait("all nodes tell", outages)
-        whys = [{outage["why"] for outage in about["outages"]} for about in (page, *nodes)]
+        whys = [{outage["reason"] for outage in about["outages"]} for about in (page, *nodes)]
         self.assertEqual([("leaders" in why, "ended unexpectedly" in why) for why in whys[:2]], [(True, False)] * 2)
         self.assertEqual(["ended unexpectedly" in why for why in whys[2:]], [True] * 2)
-        self.assertIn(("leaders", "leaders"), [(outage["why"], outage["reason"]) for outage in page["outages"]])
         self.assertLess(page["writes_s"], nodes[0]["up_s"])
         cluster.wait("a node that starts hears what was", lambda: before <= samples(1))
         self.assertRegex(self.operator(cluster.nodes[1], "availability"), r"(?s)accepted writes \d+\.\d+ %.*\ncluster .* leaders.* ended unexpectedly")

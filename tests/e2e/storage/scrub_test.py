@@ -186,7 +186,7 @@ def test_a_single_node_reports_corruption_and_never_serves_it():
         done = poll("a pass finds corruption",
                     lambda: (done := belfry("scrub", "--data", node.data)).returncode != 0 and done)
         assert done.returncode == 1 and "1 corrupt, 0 repaired" in done.stdout and "wrong checksum" in done.stderr
-        assert node.metric("belfry_damaged") == 1
+        assert node.metric("belfry_corrupt") == 1
         assert "wrong checksum" in node.probe("/readyz")[1]
         assert amy.get(reminder).code == amy.get(reminder + "?consistency=local").code == "quarantined"
         assert belfry("scrub", "--data", node.data).returncode == 1

@@ -9,7 +9,8 @@ from harness.cli import belfry, operate
 from releases import release_binary
 
 DELETED = {"defaults": "0.8", "sqs-exact": "true", "count-communities": "true", "scoped-metrics": "true",
-           "end-sessions-with-identity": "true", "reauthenticate-email-change": "true", "durable-interval-ms": "77"}
+           "end-sessions-with-identity": "true", "reauthenticate-email-change": "true", "durable-interval-ms": "77",
+           "found": "true"}
 STEP = "If an earlier release had it, delete it: see the changelog."
 
 

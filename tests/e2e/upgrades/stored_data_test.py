@@ -29,6 +29,7 @@ from scenario import totp
 YEAR_S = 365 * 24 * 3600
 # The queue stores these in the cluster's time, which stands still while no node runs, and shows them as dates. So they
 # move by the downtime, and an age grows. Every other recorded member must come back as it was.
+RENAMED = {"rights": "permissions"}  # members of responses before 0.9.0
 QUEUE_TIMES = re.compile(r"/v1/topics/[\w-]+/(groups.*\.(created_at|active_at|oldest_at|died_at|paused_until)"
                          r"|messages .*\.expires_at)")
 QUEUE_AGE = ".oldest_age_ms"
@@ -50,7 +51,7 @@ def differences(recorded, found, where):
     """Yields place, recorded value and found value. Later releases may add members to objects."""
     if isinstance(recorded, dict) and isinstance(found, dict):
         for name in recorded:
-            yield from differences(recorded[name], found.get(name, "(missing)"), f"{where}.{name}")
+            yield from differences(recorded[name], found.get(RENAMED.get(name, name), "(missing)"), f"{where}.{name}")
     elif isinstance(recorded, list) and isinstance(found, list) and len(recorded) == len(found):
         for i, pair in enumerate(zip(recorded, found)):
             yield from differences(*pair, f"{where}[{i}]")
@@ -73,7 +74,8 @@ def check_reads(clients, recorded):
     problems, shifts = [], []
     had_default_retention = '"retention_ms": 0' not in json.dumps(recorded["responses"])  # before 0.9.0
     for read in recorded["responses"]:
-        response, where = clients[read["user"]].get(read["path"]), f"{read['path']} as {read['user']} "
+        path = re.sub(r"/things$", "/records", read["path"])  # before 0.9.0
+        response, where = clients[read["user"]].get(path), f"{path} as {read['user']} "
         assert response.status == 200, where + response.text
         if "sha256" in read:
             assert hashlib.sha256(response.body).hexdigest() == read["sha256"], where

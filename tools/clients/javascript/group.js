@@ -111,7 +111,8 @@ export class Group {
 
   /** Takes objects with a `receipt`, and perhaps a `result` or `resultLost`. A refused result is sent as lost. */
   async ack(jobs, onRefused) {
-    const late = jobs.some(job => job.isLate) && { late: true }, hasResults = jobs.some(job => job.result !== undefined);
+    const late = jobs.some(job => job.isLate) && { late: true };
+    const hasResults = jobs.some(job => job.result !== undefined);
     if (!hasResults && !jobs.some(job => job.resultLost)) {
       return this.#settle("ackMessages", { receipts: jobs.map(job => job.receipt), ...late });
     }

@@ -15,10 +15,10 @@ from explorer.vocabulary import CHOICES, EXTREME_DATES, SYNONYMS, Vocabulary
 LETTERS = ["a", "a", "a", "é", "語", "😀", "\ufdfa", "\u0390", "\u0130", "e\u0301", "각", '"', "\\", "<", "\x01", "\n",
            "a b ", "@a ", "%", ","]
 COMMON_LIMITS = [64, 100, 255, 256, 512, 1024, 2048, 4096, 16384]  # for a string whose schema has none
-USUAL_FIELDS = {"text", "records", "things", "password", "public", "cron", "receipts", "for_ms", "force"}
+USUAL_FIELDS = {"text", "records", "password", "public", "cron", "receipts", "for_ms", "force"}
 EXCLUSIVE_FIELDS = [("cron", "every_ms", "recurrence"), ("delay_ms", "deliver_at"), ("dedup_id", "unique_id"),
                     ("receipts", "acks"), ("until", "for_ms"), ("before", "after", "around"), ("status", "completed"),
-                    ("ids", "max"), ("records", "things"), ("permissions", "rights")]
+                    ("ids", "max")]
 ITEM_BYTES = 60
 
 

@@ -93,7 +93,7 @@ groups:
           summary: "No node has a copy of {{ $value }} files."
           description: "docs/operations/replacing-nodes.md, Missing and lost files."
       - alert: BelfryDamaged
-        expr: "belfry_corrupt == 1 or belfry_damaged == 1"
+        expr: "belfry_corrupt == 1"
         for: 0s
         labels: {severity: page}
         annotations:

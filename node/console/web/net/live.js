@@ -132,7 +132,6 @@ function hear(said) {
   const source = sources.get(said.source)
   if (said.type === "ok") began(said.id)
   else if (said.event === "stream.end" || said.error?.retryable) socket.close() // and go on with a new one
-  else if (said.error) [...sources.values()].forEach(one => one.id === said.id && one.onRefused?.())
   else if (said.type === "event" && source) {
     source.after = said.cursor ?? source.after
     tell(source, said.event, said.data)
@@ -140,10 +139,10 @@ function hear(said) {
 }
 
 /** Calls hear(event, data) for each event of a stream, such as "events", until the function that it returns is called.
- * "stream.gap" means that events are missing: load anew what you show. onRefused(): the node rejects this path. */
-export function listen(source, hear, onRefused) {
+ * "stream.gap" means that events are missing: load anew what you show. */
+export function listen(source, hear) {
   if (!sources.has(source)) {
-    sources.set(source, { id: ++lastId, listeners: new Set(), onRefused })
+    sources.set(source, { id: ++lastId, listeners: new Set() })
     subscribe(source)
   }
   const { listeners } = sources.get(source)

@@ -1,4 +1,4 @@
-"""`permissions` and `records` work beside the released names `rights` and `things`."""
+"""The members `permissions` and `records`, whose earlier names are refused."""
 
 import pytest
 from accounts import administrator
@@ -25,25 +25,25 @@ def test_permissions(admin):
     path = "/v1/spaces/" + community["id"]
     channel = admin.post(path + "/channels", {"name": "general"}).json
     for record in (community, channel):
-        assert record["permissions"] == record["rights"] > 0
+        assert record["permissions"] > 0 and "rights" not in record
     assert admin.post("/v1/spaces", community).status == 201  # a response can be sent back
 
     role = admin.post(path + "/roles", {"name": "x", "permissions": 0x40}).json
-    assert (role["permissions"], role["rights"]) == (0x40, 0x40)
+    assert role["permissions"] == 0x40
     path += "/roles/" + role["id"]
-    for body, expected in (({"rights": 0x80}, 0x80), ({"permissions": 0x10}, 0x10),
-                           ({"permissions": 0x10, "rights": 2}, 2), ({"rights": 4, "permissions": 2}, 4)):
-        role = admin.patch(path, body).json
-        assert (role["permissions"], role["rights"]) == (expected, expected), body
+    assert admin.patch(path, {"permissions": 0x10}).json["permissions"] == 0x10
+    assert pointers(admin.patch(path, {"rights": 0x80})) == ["/rights"]
+    everybody = f"/v1/spaces/{community['id']}/roles/{community['id']}"
+    assert pointers(admin.patch(everybody, {"permissions": 1})) == ["/permissions"]
     assert pointers(admin.patch(path, {"permissions": -1})) == ["/permissions"]
 
 
 def test_records(admin):
     product = "/v1/cluster/products/minitwit/"
     account = {"type": "account", "id": "1", "username": "ada"}
-    for route, member, outcome in (("records", "records", "new"), ("things", "things", "same")):
-        assert admin.post(product + route, {member: [account]}).json["results"][0]["outcome"] == outcome
-        assert [item["id"] for item in admin.get(product + route).json["items"]] == ["1"]
+    assert admin.post(product + "records", {"records": [account]}).json["results"][0]["outcome"] == "new"
+    assert [item["id"] for item in admin.get(product + "records").json["items"]] == ["1"]
+    assert admin.get(product + "things").status == 404
     assert pointers(admin.post(product + "records", {"records": [{"id": "2"}]})) == ["/records/0/type"]
     assert len(pointers(admin.post(product + "records", {}))) == 1
 
@@ -54,13 +54,3 @@ def test_a_stored_note_is_translated(admin):
     for record in records:
         result, = admin.post("/v1/cluster/products/minitwit/records", {"records": [record]}).json["results"]
     assert result == {"outcome": "refused", "note": "A user cannot follow themselves"}
-
-
-def test_the_old_names_are_deprecated(single):
-    api = single.client().get("/openapi.json").json
-    role = api["components"]["schemas"]["SpaceRolePatch"]["properties"]
-    assert role["rights"] == {**role["permissions"], "deprecated": True} != role["permissions"]
-    for route, deprecated in (("things", True), ("records", False)):
-        for method in ("get", "post"):
-            operation = api["paths"]["/v1/cluster/products/{product}/" + route][method]
-            assert operation.get("deprecated", False) == deprecated
