@@ -218,6 +218,34 @@ def test_rules_keep_the_gates_of_released_reducers(repo):
     assert "reducers have 1 of 2 gates of LOST_SINCE" in output and "KEPT_SINCE" not in output
 
 
+def test_rules_reject_other_gates_and_deprecated_names(repo):
+    for path in "docs/internals/architecture.md", "docs/internals/write-path.md", "node/console/web/words.js":
+        repo.write(path, "")
+    bad = ["p->known < UNDO_SINCE", "UNDO_SINCE <= p->known", "p->known >= needed",
+           "upgrade_version(worker->node) >= UNDO_SINCE", "upgrade_check(node, UNDO_SINCE)",
+           "peers_protocol(peers, replica) < 9", "hello->protocol >= FEEDS_SINCE",
+           "static bool shows(struct query_context *ctx) { return ctx->known >= UNDO_SINCE;"]
+    good = ["}", "CLUSTER_KNOWS(p->known, UNDO_SINCE)", "upgrade_check(node, NEEDS_VERSION(UNDO_SINCE))",
+            "upgrade_version(node) < WINDOW_VERSION", "upgrade_version(node) < version_own()",
+            "hello->protocol < WINDOW_PROTOCOL", "/* p->known < UNDO_SINCE */",
+            "static bool writes(struct command_context *ctx) { return ctx->known >= UNDO_SINCE;", "}"]
+    repo.write("actors/gates.c", "\n".join(bad + good))
+    repo.write("node/names.c", '"Deprecated: use belfry_corrupt."\n')
+    _, output = repo.run("/usr/bin/python3", ROOT / "tools/rules")
+    assert "node/names.c:1: a deprecated name" in output
+    assert [line.split(": ")[0] for line in output.splitlines() if "a gate outside" in line] == [
+        f"actors/gates.c:{number + 1}" for number in range(len(bad))]
+
+
+@pytest.mark.parametrize("later", [0, 1])
+def test_a_gate_compiles_only_above_the_window(later):
+    source = f"""#include "actors/window.h"
+        int ask(unsigned known) {{ return CLUSTER_KNOWS(known, WINDOW_VERSION + {later}); }}"""
+    done = subprocess.run(["gcc", "-fsyntax-only", "-I", ROOT, "-xc", "-"], input=source, text=True,
+                          capture_output=True)
+    assert (done.returncode == 0, "delete the gate" in done.stderr) == (later == 1, later == 0), done.stderr
+
+
 def test_rules_reject_command_versions_as_numbers(repo):
     for path in "docs/internals/architecture.md", "docs/internals/write-path.md", "node/console/web/words.js":
         repo.write(path, "")
