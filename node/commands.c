@@ -341,7 +341,7 @@ static const struct command commands[] = {
      "PRODUCT is minitwit, remindme, tasks, chat or beep. FILE is the output of pg_dump, Django's dumpdata, "
      "mongoexport\n"
      "  or sqlite3 -json; - is standard input. A later run imports what is new or changed.",
-     SHOWN | WITH(PRUNE) | WITH(PRUNE_MISSING), operator_import},
+     SHOWN | WITH(PRUNE) | WITH(PRUNE_MISSING) | WITH(ENCODING), operator_import},
     {"import users", "FILE", "import an application's users with their password hashes",
      "import users users.csv --dry-run",
      "FILE is CSV or JSON lines; - is standard input. It needs the columns id, and username or email. It may have\n"
@@ -438,7 +438,8 @@ static const struct command commands[] = {
      "topics publish orders 'a test'",
      "The message's fields are key, priority, delay_ms, deliver_at, ttl_ms, dedup_id, max_attempts and, with "
      "--latest,\n"
-     "  max_delay_ms. Durations take units, like delay_ms=5m.",
+     "  max_delay_ms. Durations take units, like delay_ms=5m. The MESSAGE - is all of standard input, with its line "
+     "ends.",
      SHOWN | WITH(TENANT) | WITH(UNIQUE_ID) | WITH(LATEST) | WITH(OUTCOME), operator_publish,
      .path = "/v1/topics/{}/messages", .missing = no_topic_yet},
     {"topics receive", "TOPIC GROUP", "consume messages: print and acknowledge them",

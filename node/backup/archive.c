@@ -18,6 +18,7 @@
 #include "node/backup/gather.h"
 #include "node/base/clock.h"
 #include "node/base/limits.h"
+#include "node/base/text_file.h"
 #include "node/base/when.h"
 #include "node/core/format.h"
 #include "node/core/identity.h"
@@ -46,7 +47,7 @@ bool archive_read_key(const char *path, struct secrets *keys)
 {
     enum err err = key_file_read_secrets(path, keys);
     if (err != OK) {
-        char why[128];
+        char why[TEXT_FILE_WHY_BYTES];
         key_file_explain(path, err, why, sizeof why);
         (void)fprintf(stderr, "belfry: the key file %s cannot be used: %s\n", path, why);
     }

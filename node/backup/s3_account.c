@@ -8,8 +8,10 @@
 
 #include "node/base/text_file.h"
 #include "node/base/wipe.h"
+#include "node/core/config_text.h"
 #include "node/crypto/key_file.h"
 #include "node/outbound/s3.h"
+#include "node/outbound/url_check.h"
 
 enum { FILE_BYTES = 1 << 20 };
 
@@ -35,7 +37,7 @@ static bool copy(const char *from, char *to, size_t cap)
 /* Takes a line `name = value` of the file that the AWS tools use, too. Returns false if the value is too long. */
 static bool take_line(struct bytes line, struct s3_account *out)
 {
-    struct bytes name = bytes_trim(bytes_cut(&line, '=')), value = bytes_trim(line);
+    struct bytes name = bytes_trim(bytes_cut(&line, '=')), value = config_value_read(line).text;
     const struct {
         const char *name;
         char *to;
@@ -43,9 +45,6 @@ static bool take_line(struct bytes line, struct s3_account *out)
     } members[] = {{"aws_access_key_id", out->user, sizeof out->user},
                    {"aws_secret_access_key", out->secret, sizeof out->secret},
                    {"aws_session_token", out->token, sizeof out->token}};
-    if (value.len >= 2 && value.ptr[0] == '"' && value.ptr[value.len - 1] == '"') {
-        value = bytes_of(value.ptr + 1, value.len - 2);
-    }
     for (size_t i = 0; i < ARRAY_LEN(members); i++) {
         if (value.len > 0 && bytes_is_nocase(name, members[i].name)) {
             return snprintf(members[i].to, members[i].cap, "%.*s", (int)value.len, (const char *)value.ptr) <
@@ -146,11 +145,15 @@ static enum err find_endpoint(const char *said, struct s3_account *out, char *wh
         (void)snprintf(why, cap, "the S3 endpoint must not contain credentials: use --s3-credentials-file");
         return ERR_BAD_REQUEST;
     }
-    bool known = strncasecmp(url, "http://", 7) == 0 || strncasecmp(url, "https://", 8) == 0;
-    const char *host = known ? strstr(url, "://") + 3 : "", *path = host + strcspn(host, "/");
-    if (!fits || path == host || strpbrk(host, "?#@ ") != NULL || (path[0] != 0 && !s3_is_key(path + 1))) {
+    const char *fault = fits ? url_fault(bytes_str(url), URL_ANY_CASE) : "it is too long";
+    const char *path = fault == NULL ? strchr(strstr(url, "://") + strlen("://"), '/') : NULL;
+    if (fault == NULL && (strpbrk(url, "?#") != NULL || (path != NULL && !s3_is_key(path + 1)))) {
+        fault = "it has a query, or a path that S3 cannot sign";
+    }
+    if (fault != NULL) {
         (void)snprintf(why, cap,
-                       "the S3 endpoint '%.200s' is not http://HOST:PORT or https://HOST, with an optional path", said);
+                       "the S3 endpoint '%.200s' is not http://HOST:PORT or https://HOST, with an optional path: %s",
+                       said, fault);
         return ERR_BAD_REQUEST;
     }
     return OK;

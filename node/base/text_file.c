@@ -1,4 +1,4 @@
-/* Reads the text files that operators write, in the encodings and with the line ends that their tools produce. */
+/* Reads the text files that operators write, with the byte order marks and line ends that their tools produce. */
 #include "node/base/text_file.h"
 
 #include <errno.h>
@@ -7,18 +7,11 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <utf8proc.h>
 
 #include "node/base/text.h"
 #include "node/base/wipe.h"
 
-enum {
-    SAMPLE_BYTES = 512, /* how much of a file text_file_encoding looks at */
-    PIPE_BYTES = 4096,  /* the first buffer for a file of unknown size */
-    HIGH_SURROGATE = 0xD800,
-    LOW_SURROGATE = 0xDC00,
-    SURROGATES_END = 0xE000,
-};
+enum { PIPE_BYTES = 4096 }; /* the first buffer for a file of unknown size */
 
 #define UTF8_BOM BYTES_LIT("\xEF\xBB\xBF")
 
@@ -54,8 +47,7 @@ bool text_file_next_line(struct bytes *rest, struct bytes *line)
     return true;
 }
 
-/* Writes the problem and its position, which is the end of the valid text `before`. */
-static void explain_at(struct bytes before, const char *problem, char *why, size_t why_cap)
+void text_file_explain(struct bytes before, const char *problem, const char *advice, char *why, size_t why_cap)
 {
     size_t line = 1, column = 1;
     for (size_t at = 0; at < before.len; at++) {
@@ -66,56 +58,25 @@ static void explain_at(struct bytes before, const char *problem, char *why, size
             column++;
         }
     }
-    (void)snprintf(why, why_cap, "%s: line %zu, column %zu; save it as UTF-8", problem, line, column);
+    (void)snprintf(why, why_cap, "%s: line %zu, column %zu. %s", problem, line, column, advice);
 }
 
-bool text_file_check(struct bytes text, char *why, size_t why_cap)
+bool text_file_check(struct bytes text, unsigned flags, const char *advice, char *why, size_t why_cap)
 {
-    size_t valid = text_utf8_prefix(text);
+    size_t valid = (flags & TEXT_FILE_ANY_BYTES) != 0 ? text.len : text_utf8_prefix(text);
     const uint8_t *nul = valid == 0 ? NULL : memchr(text.ptr, 0, valid);
+    if (advice == NULL) {
+        advice = "Save it as UTF-8. PowerShell's > writes UTF-16: convert that with iconv -f utf-16 -t utf-8";
+    }
     if (nul != NULL) {
-        explain_at(bytes_of(text.ptr, (size_t)(nul - text.ptr)), "it has a NUL byte (binary, or partly UTF-16)", why,
-                   why_cap);
+        text_file_explain(bytes_of(text.ptr, (size_t)(nul - text.ptr)), "it has a NUL byte", advice, why, why_cap);
     } else if (valid < text.len) {
-        explain_at(bytes_of(text.ptr, valid), "it is not UTF-8", why, why_cap);
+        text_file_explain(bytes_of(text.ptr, valid), "it is not UTF-8", advice, why, why_cap);
     }
     return nul == NULL && valid == text.len;
 }
 
-/* ---- encodings ---- */
-
-/* Whether the first character, and most of the others, are Latin-1 in units of `width` bytes. `low` is the position of
- * the low byte in a unit. */
-static bool is_mostly_latin(struct bytes start, size_t width, size_t low)
-{
-    size_t units = (start.len < SAMPLE_BYTES ? start.len : SAMPLE_BYTES) / width, latin = 0;
-    for (size_t unit = 0; unit < units; unit++) {
-        bool is_latin = true;
-        for (size_t i = 0; i < width; i++) {
-            is_latin = is_latin && (start.ptr[unit * width + i] != 0) == (i == low);
-        }
-        if (unit == 0 && !is_latin) {
-            return false;
-        }
-        latin += is_latin;
-    }
-    return 2 * latin > units;
-}
-
-enum text_encoding text_file_encoding(struct bytes start)
-{
-    if (bytes_start_with(start, BYTES_LIT("\xFF\xFE\0\0")) || bytes_start_with(start, BYTES_LIT("\0\0\xFE\xFF")) ||
-        is_mostly_latin(start, 4, 0) || is_mostly_latin(start, 4, 3)) {
-        return TEXT_UTF32;
-    }
-    if (bytes_start_with(start, BYTES_LIT("\xFF\xFE")) || is_mostly_latin(start, 2, 0)) {
-        return TEXT_UTF16_LE;
-    }
-    if (bytes_start_with(start, BYTES_LIT("\xFE\xFF")) || is_mostly_latin(start, 2, 1)) {
-        return TEXT_UTF16_BE;
-    }
-    return TEXT_8_BIT;
-}
+/* ---- decoding ---- */
 
 /* Unlike buf_grow, this survives a lack of memory and leaves no copy behind. */
 static enum err reserve(struct buf *text, size_t cap, char *why, size_t why_cap)
@@ -136,49 +97,6 @@ static enum err reserve(struct buf *text, size_t cap, char *why, size_t why_cap)
     return OK;
 }
 
-/* Returns the code unit at *at and moves on, or -1 at the end. */
-static int32_t next_unit(struct bytes raw, bool big_endian, size_t *at)
-{
-    if (raw.len - *at < 2) {
-        return -1;
-    }
-    const uint8_t *unit = raw.ptr + *at;
-    *at += 2;
-    return big_endian ? unit[0] << 8 | unit[1] : unit[1] << 8 | unit[0];
-}
-
-/* Returns the code point at *at and moves on, or -1 for half a character (RFC 2781 section 2.2). */
-static int32_t next_code_point(struct bytes raw, bool big_endian, size_t *at)
-{
-    int32_t high = next_unit(raw, big_endian, at);
-    if (high < HIGH_SURROGATE || high >= SURROGATES_END) {
-        return high;
-    }
-    int32_t low = next_unit(raw, big_endian, at);
-    if (high >= LOW_SURROGATE || low < LOW_SURROGATE || low >= SURROGATES_END) {
-        return -1;
-    }
-    return 0x10000 + ((high - HIGH_SURROGATE) << 10) + (low - LOW_SURROGATE);
-}
-
-static enum err convert_utf16(struct buf *text, bool big_endian, char *why, size_t why_cap)
-{
-    struct buf utf8 = {0};
-    TRY(reserve(&utf8, text->len / 2 * 3 + 1, why, why_cap)); /* a code unit gives at most three bytes */
-    for (size_t at = 0; at < text->len;) {
-        int32_t code_point = next_code_point(buf_bytes(text), big_endian, &at);
-        if (code_point < 0) {
-            explain_at(text_file_skip_bom(buf_bytes(&utf8)), "it is UTF-16 with an incomplete character", why, why_cap);
-            buf_wipe(&utf8);
-            return ERR_CORRUPT;
-        }
-        utf8.len += (size_t)utf8proc_encode_char(code_point, utf8.ptr + utf8.len);
-    }
-    buf_wipe(text);
-    *text = utf8;
-    return OK;
-}
-
 static void convert_line_ends(struct buf *text)
 {
     size_t len = 0;
@@ -192,23 +110,16 @@ static void convert_line_ends(struct buf *text)
 
 enum err text_file_decode(struct buf *text, unsigned flags, char *why, size_t why_cap)
 {
-    enum text_encoding encoding = text_file_encoding(buf_bytes(text));
-    if (encoding == TEXT_UTF32) {
-        (void)snprintf(why, why_cap, "it is UTF-32; save it as UTF-8");
-        return ERR_CORRUPT;
-    }
-    if (encoding != TEXT_8_BIT) {
-        TRY(convert_utf16(text, encoding == TEXT_UTF16_BE, why, why_cap));
-    }
+    bool is_binary = (flags & TEXT_FILE_BINARY) != 0;
     TRY(reserve(text, text->len + 1, why, why_cap));
-    struct bytes content = text_file_skip_bom(buf_bytes(text));
+    struct bytes content = is_binary ? buf_bytes(text) : text_file_skip_bom(buf_bytes(text));
     memmove(text->ptr, content.ptr, content.len);
     text->len = content.len;
     if ((flags & TEXT_FILE_LF) != 0) {
         convert_line_ends(text);
     }
     text->ptr[text->len] = 0;
-    return (flags & TEXT_FILE_ANY_BYTES) != 0 || text_file_check(buf_bytes(text), why, why_cap) ? OK : ERR_CORRUPT;
+    return is_binary || text_file_check(buf_bytes(text), flags, NULL, why, why_cap) ? OK : ERR_CORRUPT;
 }
 
 /* ---- files ---- */
@@ -301,30 +212,30 @@ static const char *secret_warning(struct bytes secret, struct bytes rest)
         secret.ptr[secret.len - 1] == secret.ptr[0]) {
         return "the password is in quotation marks, which are used as part of it";
     }
-    return next_filled_line(&rest, &line) ? "there is more behind the password's line or a NUL byte; it is ignored"
-                                          : "";
+    return next_filled_line(&rest, &line) ? "there is more behind the password's line; it is ignored" : "";
 }
 
 bool text_file_secret(struct bytes text, char *out, size_t out_cap, char *why, size_t why_cap)
 {
     struct bytes rest = text, line = BYTES_NONE;
     memset(out, 0, out_cap);
+    if (!text_file_check(text, TEXT_FILE_ANY_BYTES, NULL, why, why_cap)) { /* cut there, UTF-16 would be one letter */
+        return false;
+    }
     bool found = next_filled_line(&rest, &line);
     if (!found) { /* a password may consist of spaces */
         rest = text;
         found = text_file_next_line(&rest, &line);
     }
-    if (!found || line.len == 0 || line.ptr[0] == 0) {
+    if (!found || line.len == 0) {
         (void)snprintf(why, why_cap, "it has no password: write the password as its first line");
         return false;
     }
-    struct bytes secret = bytes_of(line.ptr, strnlen((const char *)line.ptr, line.len));
-    if (secret.len >= out_cap) {
+    if (line.len >= out_cap) {
         (void)snprintf(why, why_cap, "the password is longer than %zu bytes", out_cap - 1);
         return false;
     }
-    memcpy(out, secret.ptr, secret.len);
-    const uint8_t *end = secret.ptr + secret.len;
-    (void)snprintf(why, why_cap, "%s", secret_warning(secret, bytes_of(end, (size_t)(text.ptr + text.len - end))));
+    memcpy(out, line.ptr, line.len);
+    (void)snprintf(why, why_cap, "%s", secret_warning(line, rest));
     return true;
 }

@@ -24,18 +24,13 @@ static void expect_decoded(struct bytes raw, unsigned flags, enum err err, const
     buf_free(&text);
 }
 
-static void test_every_encoding_gives_the_same_text(void **state)
+static void test_marks_and_line_ends_are_undone(void **state)
 {
     (void)state;
     expect_decoded(BYTES_LIT(""), 0, OK, "");
     expect_decoded(BYTES_LIT(BOM), 0, OK, "");
-    expect_decoded(BYTES_LIT("\xFF\xFE"), 0, OK, "");
     expect_decoded(BYTES_LIT(BOM BOM "x=é😀"), 0, OK, "x=é😀");
-    expect_decoded(BYTES_LIT("\xFF\xFEx\0=\0\xE9\0\x3D\xD8\0\xDE"), 0, OK, "x=é😀");
-    expect_decoded(BYTES_LIT("x\0=\0\xE9\0\x3D\xD8\0\xDE"), 0, OK, "x=é😀");
-    expect_decoded(BYTES_LIT("\xFE\xFF\0x\0=\0\xE9\xD8\x3D\xDE\0"), 0, OK, "x=é😀");
-    expect_decoded(BYTES_LIT("\0x\0=\0\xE9\xD8\x3D\xDE\0"), 0, OK, "x=é😀");
-    expect_decoded(BYTES_LIT("\xFF\xFE\xAC\x20\xAC\x20"), 0, OK, "€€");
+    expect_decoded(BYTES_LIT(BOM "\xFF\r"), TEXT_FILE_BINARY, OK, BOM "\xFF\r");
     expect_decoded(BYTES_LIT("w\r\nx\ry\n\r\r\nz\r"), TEXT_FILE_LF, OK, "w\nx\ny\n\n\nz\n");
     expect_decoded(BYTES_LIT("w\r\nx\r"), 0, OK, "w\r\nx\r");
     expect_decoded(BYTES_LIT("caf\xE9"), TEXT_FILE_ANY_BYTES, OK, "caf\xE9");
@@ -44,16 +39,12 @@ static void test_every_encoding_gives_the_same_text(void **state)
 static void test_what_cannot_be_decoded_is_named_with_its_position(void **state)
 {
     (void)state;
-    expect_decoded(BYTES_LIT("\xFF\xFE\0\0x\0\0\0"), TEXT_FILE_ANY_BYTES, ERR_CORRUPT, "UTF-32");
-    expect_decoded(BYTES_LIT("\0\0\xFE\xFF\0\0\0x"), 0, ERR_CORRUPT, "UTF-32");
-    expect_decoded(BYTES_LIT("x\0\0\0y\0\0\0"), 0, ERR_CORRUPT, "UTF-32");
-    expect_decoded(BYTES_LIT("\0\0\0x\0\0\0y"), 0, ERR_CORRUPT, "UTF-32");
-    expect_decoded(BYTES_LIT("\xFF\xFEx\0\n"), 0, ERR_CORRUPT, "UTF-16 with an incomplete character: line 1, column 2");
-    expect_decoded(BYTES_LIT("\xFF\xFE\x3D\xD8x\0"), 0, ERR_CORRUPT, "UTF-16");
-    expect_decoded(BYTES_LIT("\xFF\xFE\x01\xDE\x01\xDE"), 0, ERR_CORRUPT, "UTF-16");
+    for (unsigned flags = 0; flags <= TEXT_FILE_ANY_BYTES; flags++) {
+        expect_decoded(BYTES_LIT("\xFF\xFEx\0=\0"), flags, ERR_CORRUPT, "iconv -f utf-16 -t utf-8");
+        expect_decoded(BYTES_LIT("\0x\0="), flags, ERR_CORRUPT, "iconv -f utf-16 -t utf-8");
+    }
     expect_decoded(BYTES_LIT(BOM "x\r\ny\rét\xE9"), 0, ERR_CORRUPT, "not UTF-8: line 3, column 3");
-    expect_decoded(BYTES_LIT("one\nt\0w\0o\0"), 0, ERR_CORRUPT,
-                   "NUL byte (binary, or partly UTF-16): line 2, column 2");
+    expect_decoded(BYTES_LIT("one\nt\0w\0o\0"), 0, ERR_CORRUPT, "NUL byte: line 2, column 2");
 }
 
 static void test_lines_end_with_lf_crlf_or_cr(void **state)
@@ -127,7 +118,7 @@ static void test_a_secret_is_its_first_line_and_keeps_its_bytes(void **state)
     expect_secret(BYTES_LIT("p\xE4ss"), "p\xE4ss", "not UTF-8");
     expect_secret(BYTES_LIT("\"pass\""), "\"pass\"", "quotation marks");
     expect_secret(BYTES_LIT("pass\nuser: ada\n"), "pass", "ignored");
-    expect_secret(BYTES_LIT("pass\0word"), "pass", "NUL");
+    expect_secret(BYTES_LIT("p\0a\0s\0s\0"), NULL, "NUL");
     expect_secret(BYTES_LIT("  \n"), "  ", "white space");
     expect_secret(BYTES_NONE, NULL, "no password");
     expect_secret(BYTES_LIT("\n \n"), NULL, "no password");
@@ -136,7 +127,7 @@ static void test_a_secret_is_its_first_line_and_keeps_its_bytes(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_encoding_gives_the_same_text),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_marks_and_line_ends_are_undone),
                                        cmocka_unit_test(test_what_cannot_be_decoded_is_named_with_its_position),
                                        cmocka_unit_test(test_lines_end_with_lf_crlf_or_cr),
                                        cmocka_unit_test(test_files_and_pipes_are_read_whole_up_to_the_limit),

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "node/base/text.h"
 #include "node/base/typo.h"
 
 /* value: what follows the name; NULL: nothing, it is a switch. setting: the variable of the environment that stands in
@@ -50,7 +51,7 @@ static const struct {
     [OPTION_DRY_RUN] = {"--dry-run", NULL, NULL, "report what would happen, and change nothing"},
     [OPTION_OMIT_INVALID] = {"--omit-invalid", NULL, NULL,
                              "import a user without an unfit username, address, name or hash"},
-    [OPTION_ENCODING] = {"--encoding", "NAME", NULL, "of the file, such as windows-1252; default: UTF-8 or UTF-16"},
+    [OPTION_ENCODING] = {"--encoding", "NAME", NULL, "of the file, such as windows-1252 or utf-16; default: UTF-8"},
     [OPTION_KEY_FILE] = {"--key-file", "KEY", NULL, "the backup's encryption key, created by belfry secret"},
     [OPTION_INVARIANTS] = {"--invariants", NULL, NULL,
                            "also check that the rows of a data directory agree with each other"},
@@ -233,6 +234,42 @@ static bool check_values(struct line *line)
            command_quantity(BYTES_LIT("--release"), release, QUANTITY_MS, 0, INT64_MAX, &line->release_ms);
 }
 
+/* `placeholder` is the argument's name in the usage. Only a path may be any bytes: other texts go into requests as
+ * JSON, where such bytes would be replaced. A SETTING goes to belfry serve, which has the same rule. */
+static bool check_encoding(struct bytes name, struct bytes placeholder, const char *text)
+{
+    static const char *const paths[] = {"FILE", "[FILE]", "DIR", "KEY", "PEOPLE", "[SETTING]..."};
+    bool is_allowed = text_utf8_prefix(bytes_str(text)) == strlen(text);
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        is_allowed = is_allowed || bytes_is(placeholder, paths[i]);
+    }
+    if (!is_allowed) {
+        (void)fprintf(stderr, "belfry: %.*s is not UTF-8 at its byte %zu; use UTF-8 in the terminal or script\n",
+                      (int)name.len, (const char *)name.ptr, text_utf8_prefix(bytes_str(text)) + 1);
+    }
+    return is_allowed;
+}
+
+static bool check_encodings(const struct line *line)
+{
+    struct bytes usage = bytes_str(line->command->words), placeholder = BYTES_NONE;
+    for (unsigned i = 0; i < line->words_len; i++) {
+        if (usage.len > 0) { /* the last one may stand for several words */
+            placeholder = bytes_cut(&usage, ' ');
+        }
+        if (!check_encoding(placeholder, placeholder, line->words[i])) {
+            return false;
+        }
+    }
+    for (unsigned i = 0; i < OPTIONS; i++) {
+        if (line->options[i] != NULL && options[i].value != NULL &&
+            !check_encoding(bytes_str(options[i].name), bytes_str(options[i].value), line->options[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void take_environment(struct line *line)
 {
     bool here = line->options[OPTION_DATA] != NULL;
@@ -273,5 +310,5 @@ enum command_parsed command_parse(struct line *line, char **argv, const char **o
         return COMMAND_INVALID;
     }
     take_environment(line);
-    return check_values(line) ? COMMAND_VALID : COMMAND_INVALID;
+    return check_encodings(line) && check_values(line) ? COMMAND_VALID : COMMAND_INVALID;
 }

@@ -43,6 +43,7 @@ int export_file_write(struct line *line, int (*fill)(struct line *line, FILE *ou
 int export_reader_open(struct export_reader *reader, const char *name, const char *noun, size_t line_bytes_max)
 {
     uint8_t start[64];
+    char why[TEXT_FILE_WHY_BYTES];
     *reader = (struct export_reader){
         .name = name, .in = fopen(name, "re"), .text = mem_zalloc(line_bytes_max), .cap = line_bytes_max};
     if (reader->in == NULL) {
@@ -52,9 +53,9 @@ int export_reader_open(struct export_reader *reader, const char *name, const cha
     if (len < 0 && errno != ESPIPE) {
         return export_fail("%s: %s", name, strerror(errno));
     }
-    if (len > 0 && text_file_encoding(bytes_of(start, (size_t)len)) != TEXT_8_BIT) {
-        return export_fail("%s: it is UTF-16 or UTF-32; use the file as belfry %s export wrote it, in UTF-8", name,
-                           noun);
+    /* The readers check each line, but could not tell the user what to do about UTF-16. */
+    if (len > 0 && !text_file_check(bytes_of(start, (size_t)len), TEXT_FILE_ANY_BYTES, NULL, why, sizeof why)) {
+        return export_fail("%s is not as belfry %s export wrote it: %s", name, noun, why);
     }
     return END_GOOD;
 }

@@ -2,9 +2,12 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "actors/queue/limits.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
+#include "node/base/text_file.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_jobs.h"
 #include "node/cli/operator_page.h"
@@ -70,6 +73,24 @@ int operator_redrive(struct line *line)
 
 /* ---- as a client does ---- */
 
+/* Adds the message's body: the word, or for "-" all of standard input. */
+static int add_body(struct buf *out, const char *word)
+{
+    struct buf text = {0};
+    char why[TEXT_FILE_WHY_BYTES];
+    if (strcmp(word, "-") != 0) {
+        json_out_str(out, "body", word);
+        return END_GOOD;
+    }
+    if (text_file_read_fd(STDIN_FILENO, (size_t)LIMIT_QUEUE_MESSAGE_BYTES, 0, &text, why, sizeof why) != OK) {
+        (void)fprintf(stderr, "belfry: standard input: %s\n", why);
+        return END_FAILED;
+    }
+    json_out_text(out, "body", buf_bytes(&text));
+    buf_free(&text);
+    return END_GOOD;
+}
+
 int operator_publish(struct line *line)
 {
     struct buf path = {0}, body = {0}, answer = {0};
@@ -82,7 +103,6 @@ int operator_publish(struct line *line)
     json_out_open(&body, NULL, '{');
     json_out_open(&body, "messages", '[');
     json_out_open(&body, NULL, '{');
-    json_out_str(&body, "body", line->words[1]);
     if (line->options[OPTION_TENANT] != NULL) {
         json_out_str(&body, "tenant", line->options[OPTION_TENANT]);
     }
@@ -92,7 +112,10 @@ int operator_publish(struct line *line)
     if (line->options[OPTION_LATEST] != NULL) {
         json_out_str(&body, "unique_mode", "latest");
     }
-    int end = operator_add_settings(&body, line, 2);
+    int end = add_body(&body, line->words[1]);
+    if (end == END_GOOD) {
+        end = operator_add_settings(&body, line, 2);
+    }
     if (end != END_GOOD) {
         buf_free(&path);
         buf_free(&body);

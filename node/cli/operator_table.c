@@ -6,17 +6,18 @@
 #include <unistd.h>
 
 #include "node/base/text.h"
+#include "node/base/words.h"
 #include "node/cli/operator_page.h"
 
 enum { GAP = 2, NARROWEST = 8, NARROWEST_LAST = 20 };
 
 void listing_add_bytes(struct buf *out, struct bytes text)
 {
-    for (size_t at = 0; at < text.len; at++) {
-        const uint8_t *c = text.ptr + at;
-        bool second = c[0] == 0xc2 && at + 1 < text.len && c[1] >= 0x80 && c[1] < 0xa0; /* U+0080 to U+009F */
-        buf_add_char(out, *c < ' ' || *c == 0x7f || second ? ' ' : (char)*c);
-        at += second;
+    for (size_t at = 0, len; at < text.len; at += len) {
+        (void)words_class(bytes_of(text.ptr + at, text.len - at), &len);
+        struct bytes one = bytes_of(text.ptr + at, len);
+        bool is_control = text_has_controls(one) || bytes_is(one, "\u2028") || bytes_is(one, "\u2029");
+        buf_add_bytes(out, is_control ? BYTES_LIT(" ") : one);
     }
 }
 

@@ -43,12 +43,13 @@ static void ask_if_terminal(struct secret_input *input, const char *prompt)
 
 /* Decodes what has arrived into `text`, and finds the next secret's line in it. Returns false if that is not complete.
  */
-static bool find_line(const struct secret_input *input, struct buf *text, struct bytes *line, char *why, size_t why_cap)
+static bool find_line(struct secret_input *input, struct buf *text, struct bytes *line, char *why, size_t why_cap)
 {
     unsigned seen = 0;
     buf_wipe(text);
     buf_add_bytes(text, buf_bytes(&input->raw));
     if (text_file_decode(text, TEXT_FILE_ANY_BYTES, why, why_cap) != OK) {
+        input->has_ended = true; /* more input would not repair it */
         return false;
     }
     for (struct bytes rest = buf_bytes(text); text_file_next_line(&rest, line);) {

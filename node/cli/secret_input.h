@@ -1,5 +1,5 @@
-/* Reads passwords and codes from standard input, one on each line: from a terminal without echo, or from a pipe or file
- * in any encoding that node/base/text_file.h reads. */
+/* Reads passwords and codes from standard input, one on each line: from a terminal without echo, or from a pipe or
+ * file. They stay bytes, and a NUL byte is refused. */
 #ifndef BELFRY_ADMIN_SECRET_INPUT_H
 #define BELFRY_ADMIN_SECRET_INPUT_H
 

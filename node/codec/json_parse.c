@@ -17,9 +17,7 @@ static void explain_nul(struct bytes text, size_t offset, json_error_t *error)
             error->column++;
         }
     }
-    (void)snprintf(error->text, sizeof error->text, "%s",
-                   text_file_encoding(text) == TEXT_8_BIT ? "unexpected NUL byte"
-                                                          : "the text is UTF-16 or UTF-32, and JSON must be UTF-8");
+    (void)snprintf(error->text, sizeof error->text, "unexpected NUL byte; JSON must be UTF-8, not UTF-16");
 }
 
 json_t *json_parse(struct bytes text, size_t flags, json_error_t *error)

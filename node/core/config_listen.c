@@ -6,6 +6,7 @@
 #include "actors/facades/facade.h"
 #include "node/core/public_url.h"
 #include "node/core/rate_policies.h"
+#include "node/outbound/url_check.h"
 
 enum { REASON_BYTES = 256 };
 
@@ -18,20 +19,6 @@ static bool refuse(const char *value, struct buf *why)
         buf_printf(why, " %s", facades[i]->name);
     }
     return false;
-}
-
-/* Whether it can stand before a request's path: http://HOST[:PORT] or https://HOST[:PORT]. */
-static bool is_origin(const char *text)
-{
-    struct bytes url = bytes_str(text), https = BYTES_LIT("https://"), http = BYTES_LIT("http://");
-    size_t skip = bytes_start_with(url, https) ? https.len : bytes_start_with(url, http) ? http.len : url.len;
-    for (size_t i = skip; i < url.len; i++) {
-        uint8_t c = url.ptr[i], low = c | 0x20;
-        if (!(low >= 'a' && low <= 'z') && !(c >= '0' && c <= '9') && strchr(".-:[]", c) == NULL) {
-            return false;
-        }
-    }
-    return url.len > skip;
 }
 
 static bool is_host(const char *name)
@@ -94,8 +81,6 @@ static const char *find_fault(const struct config_listen *listen)
            : listen->cert[0] != 0 && listen->host[0] == 0 ? "cert= needs host=, the name that the certificate is for"
            : listen->key[0] != 0 && listen->cert[0] == 0  ? "key= needs cert=, the key's certificate"
            : listen->cert[0] != 0 && !listen->tls         ? "cert= cannot be combined with tls=off"
-           : listen->redirect[0] != 0 && !is_origin(listen->redirect)
-               ? "redirect= needs http://HOST or https://HOST, without a path"
            : listen->host[0] != 0 && listen->facade != NULL && listen->facade->plain
                ? "clients of this facade send no host name: it needs a port of its own"
                : NULL;
@@ -116,6 +101,11 @@ bool config_listen_read(const char *text, struct config_listen *out, struct buf 
     const char *fault = find_fault(out);
     if (fault != NULL) {
         buf_add_str(why, fault);
+        return false;
+    }
+    fault = out->redirect[0] == 0 ? NULL : url_fault(bytes_str(out->redirect), URL_ORIGIN | URL_ANY_CASE);
+    if (fault != NULL) {
+        buf_printf(why, "redirect= needs http://HOST or https://HOST: %s", fault);
         return false;
     }
     return rate_policies_parse(out->limits, &policies, why);

@@ -105,9 +105,24 @@ static bool read_number(const struct flag *flag, const char *value, uint64_t *ou
                           (uint64_t)flag->max, out, why);
 }
 
+static bool is_utf8(const char *value)
+{
+    return text_utf8_prefix(bytes_str(value)) == strlen(value);
+}
+
+/* A file's name may be any bytes. The one list, --listen, names certificates, and checks its other parts itself. */
+static bool may_be_path(const struct flag *flag)
+{
+    return flag->cap == CONFIG_PATH || flag->type == FLAG_LIST;
+}
+
 static bool is_good(const struct flag *flag, const char *value, struct buf *why)
 {
     uint64_t number;
+    if (!may_be_path(flag) && !is_utf8(value)) {
+        buf_add_lit(why, "the value is not UTF-8; save the file that sets it as UTF-8");
+        return false;
+    }
     switch (flag->type) {
     case FLAG_SWITCH:
         buf_printf(why, "'%s' is not true or false", value);
@@ -159,6 +174,9 @@ static void set(struct reading *in, const struct flag *flag, const char *value)
     in->config->said[flag - config_flags] = in->said;
     if (is_good(flag, value, &why)) {
         take(in, flag, value);
+        if (in->said != SAID_FLAG && !is_utf8(value)) {
+            warn(in, flag, "the path is not UTF-8; its bytes are used as they are");
+        }
         if (flag->check == setting_origins) {
             setting_origins_normalize(config_flag_member(in->config, flag));
         }
@@ -256,31 +274,30 @@ static char *string_of(struct bytes text)
     return string;
 }
 
-/* Whether a file that release 0.1.0 reads in another way may depend on that: there every # begins a comment, and
- * quotation marks are part of a value, so data = "db" has created a directory with them in its name. */
-static bool needs_literal(const struct flag *flag, const struct config_value *value)
+/* Whether a # directly behind a valid value may begin a comment, or be part of the value. Neither guess is safe:
+ * staff#admins would make all of staff administrators, and /srv/db#old would start an empty node. */
+static bool is_ambiguous(const struct flag *flag, const struct config_value *value)
 {
-    if (bytes_eq(value->text, value->literal) || flag->is_label) {
+    if (value->is_quoted || flag->is_label || bytes_eq(value->text, value->before_hash)) {
         return false;
     }
     struct buf why = {0};
-    char *literal = string_of(value->literal);
-    bool needs =
-        value->is_quoted ? flag->cap == CONFIG_PATH && access(literal, F_OK) == 0 : is_good(flag, literal, &why);
-    free(literal);
+    char *shorter = string_of(value->before_hash);
+    bool is_valid = is_good(flag, shorter, &why);
+    free(shorter);
     buf_free(&why);
-    return needs;
+    return is_valid;
 }
 
 static void set_from_line(struct reading *in, const struct flag *flag, struct bytes behind_name)
 {
     struct config_value value = config_value_read(behind_name);
-    if (needs_literal(flag, &value)) {
-        value.text = value.literal;
-        warn(in, flag,
-             value.is_quoted ? "the quotation marks are used as part of the path, because that path exists"
-                             : "the value ends at '#': put a space before a comment, or quote a value that has a '#'");
-    } else if (!value.is_quoted || text_utf8_prefix(value.text) < value.text.len) {
+    if (is_ambiguous(flag, &value)) {
+        add_place(in->config, in->said, flag->name, in->refused);
+        buf_add_lit(in->refused, ": the # is ambiguous: put a space before a comment, or quote a value that has a #\n");
+        return;
+    }
+    if (!value.is_quoted) {
         warn(in, flag, config_value_warning(value.text));
     }
     char *text = string_of(value.text);
@@ -306,16 +323,13 @@ static void from_line(struct reading *in, struct bytes line)
     }
     struct bytes name = bytes_trim(bytes_cut(&value, '='));
     const struct flag *flag = config_flag_find(name);
-    bool has_nul = memchr(line.ptr, 0, line.len) != NULL;
-    if (!has_nul && value.ptr != NULL && flag != NULL && !bytes_is(name, "config")) {
+    if (value.ptr != NULL && flag != NULL && !bytes_is(name, "config")) {
         warn_if_repeated(in, flag);
         set_from_line(in, flag, bytes_of(value.ptr, (size_t)(line.ptr + line.len - value.ptr)));
         return;
     }
     buf_printf(in->refused, "%s:%u: ", in->config->config_file, in->said - SAID_LINE);
-    if (has_nul) {
-        buf_add_lit(in->refused, "the line has a NUL byte (binary, or partly UTF-16); save the file as UTF-8\n");
-    } else if (value.ptr == NULL) {
+    if (value.ptr == NULL) {
         buf_printf(in->refused, "'%.*s' is not 'name = value'\n", (int)name.len, (const char *)name.ptr);
     } else if (flag != NULL) {
         buf_add_lit(in->refused, "a config file cannot name another one\n");

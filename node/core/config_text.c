@@ -3,8 +3,6 @@
 
 #include <ctype.h>
 
-#include "node/base/text.h"
-
 /* ---- values ---- */
 
 static bool is_quote(uint8_t c)
@@ -29,7 +27,7 @@ static struct bytes before_comment(struct bytes text)
 struct config_value config_value_read(struct bytes behind_name)
 {
     struct bytes all = bytes_trim(behind_name), rest = all;
-    struct config_value value = {.text = before_comment(all), .literal = bytes_trim(bytes_cut(&rest, '#'))};
+    struct config_value value = {.text = before_comment(all), .before_hash = bytes_trim(bytes_cut(&rest, '#'))};
     if (all.len > 0 && is_quote(all.ptr[0])) {
         rest = bytes_of(all.ptr + 1, all.len - 1);
         struct bytes inside = bytes_cut(&rest, (char)all.ptr[0]);
@@ -45,7 +43,8 @@ void config_value_write(struct bytes value, bool keeps_hash, struct buf *out)
 {
     struct config_value plain = config_value_read(value);
     const char *quote = has_char(value, '"') ? "'" : "\"";
-    if ((bytes_eq(plain.text, value) && (keeps_hash || bytes_eq(plain.literal, value))) || has_char(value, quote[0])) {
+    if ((bytes_eq(plain.text, value) && (keeps_hash || bytes_eq(plain.before_hash, value))) ||
+        has_char(value, quote[0])) {
         quote = "";
     }
     buf_add_str(out, quote);
@@ -69,9 +68,6 @@ const char *config_value_warning(struct bytes value)
 {
     static const char *const invisible[] = {" ", "\t", "\r", "\n", "\u00A0", "\u200B", "\u202F", "\uFEFF", NULL};
     static const char *const quotes[] = {"\"", "'", "“", "”", "‘", "’", NULL};
-    if (text_utf8_prefix(value) < value.len) {
-        return "the value is not UTF-8; its bytes are used as they are";
-    }
     if (has_at_an_end(value, invisible)) {
         return "the value begins or ends with a space, line end or invisible character, which is used as part of it";
     }

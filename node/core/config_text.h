@@ -6,8 +6,8 @@
 
 /* The ways to read the text behind "name =". All point into that text. */
 struct config_value {
-    struct bytes text;    /* without quotation marks and comment; a comment begins with a # behind a blank */
-    struct bytes literal; /* up to the first #, with any quotation marks: what release 0.1.0 reads */
+    struct bytes text;        /* without quotation marks and comment; a comment begins with a # behind a blank */
+    struct bytes before_hash; /* up to the first #, with any quotation marks */
     bool is_quoted;
 };
 

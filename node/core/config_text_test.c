@@ -181,8 +181,6 @@ static void test_line_ends_and_encodings(void **state)
         BYTES_LIT("\xEF\xBB\xBFsignup = closed\r\n"),
         BYTES_LIT("# caf\xE9\rsignup = closed"),
         BYTES_LIT("workers = 1\n\xEF\xBB\xBF\tsignup\t=\tclosed \t\n\n"),
-        BYTES_LIT("\xFF\xFEs\0i\0g\0n\0u\0p\0=\0c\0l\0o\0s\0e\0d\0\r\0\n\0"),
-        BYTES_LIT("\0s\0i\0g\0n\0u\0p\0=\0c\0l\0o\0s\0e\0d"),
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
@@ -190,10 +188,10 @@ static void test_line_ends_and_encodings(void **state)
         assert_string_equal(config.signup, "closed");
         expect_lines(&warnings, "");
     }
-    assert_int_equal(parse_file(BYTES_LIT("\xFF\xFE\0\0#\0\0\0")), ERR_BAD_REQUEST);
-    expect_lines(&refused, "it is UTF-32");
+    assert_int_equal(parse_file(BYTES_LIT("\xFF\xFE#\0\n\0")), ERR_BAD_REQUEST);
+    expect_lines(&refused, "iconv -f utf-16 -t utf-8");
     assert_int_equal(parse_file(BYTES_LIT("workers = 1\r\n\rdata = x\0y\0")), ERR_BAD_REQUEST);
-    expect_lines(&refused, "conf:3: the line has a NUL byte");
+    expect_lines(&refused, "it has a NUL byte: line 3");
 }
 
 static void test_comments_quotes_and_repeated_settings(void **state)
@@ -207,17 +205,17 @@ static void test_comments_quotes_and_repeated_settings(void **state)
         {"oidc-name = ' Club #1 ' # the label", config.oidc_name, " Club #1 ", ""},
         {"oidc-name = \"\"", config.oidc_name, "", ""},
         {"oidc-name = \"A\" or \"B\"", config.oidc_name, "\"A\" or \"B\"", "conf:1: oidc-name: the value has quot"},
-        {"oidc-name = caf\xE9", config.oidc_name, "caf\xE9", "conf:1: oidc-name: the value is not UTF-8"},
+        {"data = caf\xE9", config.data, "caf\xE9", "conf:1: data: the path is not UTF-8"},
         {"ldap-base = \"ou=people,dc=example,dc=org\"", config.ldap_base, "ou=people,dc=example,dc=org", ""},
         {"ldap-base = \"ou=C#,dc=org\"", config.ldap_base, "ou=C#,dc=org", ""},
         {"ldap-base = “dc=org”", config.ldap_base, "“dc=org”", "quotation marks"},
         {"ldap-base = dc=org\u00A0", config.ldap_base, "dc=org\u00A0", "invisible character"},
         {"mail-from = a#b@example.org", config.mail_from, "a#b@example.org", ""},
         {"data = \"new\"", config.data, "new", ""},
-        /* These keep the meaning that release 0.1.0 gives them. */
-        {"signup = closed# for now", config.signup, "closed", "conf:1: signup: the value ends at '#'"},
-        {"data = db#main", config.data, "db", "conf:1: data: the value ends at '#'"},
-        {"data = \"old\"", config.data, "\"old\"", "conf:1: data: the quotation marks are used as part of the path"},
+        {"oidc-admin-group = 'staff#admins'", config.oidc_admin_group, "staff#admins", ""},
+        {"app-name = \"C# Club\" # ours", config.app_name, "C# Club", ""},
+        {"data = \"old\"", config.data, "old", ""},
+        {"data = '\"old\"'", config.data, "\"old\"", ""},
         {"signup = closed\n\nsignup = open", config.signup, "open", "conf:3: signup: also set in line 1"},
         {"trusted-proxies = 10.0.0.1\ntrusted-proxies = 10.0.0.2", config.trusted_proxies, "10.0.0.2",
          "conf:2: trusted-proxies: also set in line 1, which is ignored"},
@@ -242,6 +240,66 @@ static void test_comments_quotes_and_repeated_settings(void **state)
 
     assert_int_equal(parse_words(2, (char *[]){"--trusted-proxies=10.0.0.1", "--trusted-proxies=10.0.0.2"}), OK);
     expect_lines(&warnings, "--trusted-proxies: given more than once");
+}
+
+static void test_a_hash_directly_behind_a_valid_value_is_refused(void **state)
+{
+    static const char *const lines[] = {"oidc-admin-group = staff#admins",
+                                        "mail-link-url = https://app.example.org/#/account",
+                                        "app-name = C# Club",
+                                        "data = /srv/db#old",
+                                        "signup = closed# for now",
+                                        "workers = 2#3",
+                                        "listen = 127.0.0.1:1#2"};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
+        assert_int_equal(parse_file(bytes_str(lines[i])), ERR_BAD_REQUEST);
+        expect_lines(&refused, "conf:1: ");
+        expect_lines(&refused, ": the # is ambiguous: put a space before a comment, or quote a value");
+    }
+}
+
+static void test_only_a_path_may_be_other_than_utf8(void **state)
+{
+    char text[WORD_BYTES];
+    (void)state;
+    for (const struct flag *flag = config_flags; flag < config_flags + config_flags_len; flag++) {
+        bool is_path = strncmp(flag->help, "FILE ", 5) == 0 || strncmp(flag->help, "DIR", 3) == 0;
+        if (flag->type == FLAG_TEXT && !flag->is_action) {
+            (void)snprintf(text, sizeof text, "%s = B\344ckerei", flag->name);
+            (void)parse_file(bytes_str(text));
+            expect_lines(is_path ? &warnings : &refused, is_path ? "the path is not UTF-8" : "the value is not UTF-8");
+        }
+    }
+    assert_int_equal(parse_variable("BELFRY_LDAP_NAME", "B\344ckerei"), ERR_BAD_REQUEST);
+    assert_int_equal(parse_words(1, (char *[]){"--oidc-name=B\344ckerei"}), ERR_BAD_REQUEST);
+}
+
+static void test_a_url_is_refused_with_its_fault(void **state)
+{
+    static const char *const settings[] = {"public-url = ",
+                                           "otlp-url = ",
+                                           "media-server-url = ",
+                                           "cors-origins = https://a.example ",
+                                           "mail-link-url = ",
+                                           "push-contact = ",
+                                           "oidc-issuer = ",
+                                           "listen = 127.0.0.1:1,url=",
+                                           "listen = 127.0.0.1:1,redirect="};
+    static const char *const urls[][2] = {{"https://127.0.0.1:99999", "Port number"},
+                                          {"https://127.0.0.1:port", "Port number"},
+                                          {"https://ada:hunter2@host:99999", "Port number"},
+                                          {"https://[::1", "IPv6"},
+                                          {"https:/host", "https://"}};
+    char text[WORD_BYTES];
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(settings) * ARRAY_LEN(urls); i++) {
+        const char *const *url = urls[i % ARRAY_LEN(urls)];
+        (void)snprintf(text, sizeof text, "%s%s", settings[i / ARRAY_LEN(urls)], url[0]);
+        assert_int_equal(parse_file(bytes_str(text)), ERR_BAD_REQUEST);
+        expect_lines(&refused, url[1]);
+        assert_null(strstr((const char *)refused.ptr, "hunter2"));
+    }
 }
 
 static void test_an_origin_loses_its_default_port(void **state)
@@ -313,6 +371,9 @@ int main(void)
                                        cmocka_unit_test(test_every_setting_is_printed_and_read_back),
                                        cmocka_unit_test(test_line_ends_and_encodings),
                                        cmocka_unit_test(test_comments_quotes_and_repeated_settings),
+                                       cmocka_unit_test(test_a_hash_directly_behind_a_valid_value_is_refused),
+                                       cmocka_unit_test(test_only_a_path_may_be_other_than_utf8),
+                                       cmocka_unit_test(test_a_url_is_refused_with_its_fault),
                                        cmocka_unit_test(test_an_origin_loses_its_default_port),
                                        cmocka_unit_test(test_variables_that_are_ignored_or_look_wrong_get_a_warning),
                                        cmocka_unit_test(test_a_mistyped_name_gets_a_suggestion)};

@@ -1,8 +1,8 @@
 #include "node/core/public_url.h"
 
-#include <stdio.h>
+#include "node/outbound/url_check.h"
 
-#include "node/http/cors.h"
+enum { URL_BYTES_MAX = 255 };
 
 struct bytes public_url_origin(const char *text)
 {
@@ -34,15 +34,12 @@ static bool ends_with(struct bytes text, const char *end)
 bool public_url_is_good(const char *text, struct buf *why)
 {
     struct bytes url = public_url_origin(text);
-    bool tls = bytes_start_with(url, BYTES_LIT("https://"));
-    bool web = tls || bytes_start_with(url, BYTES_LIT("http://"));
-    char copy[256];
-    (void)snprintf(copy, sizeof copy, "%.*s", (int)url.len, (const char *)url.ptr);
-    bool good = web && url.len < sizeof copy && strchr(copy, ' ') == NULL && cors_are_origins(copy) &&
-                !ends_with(url, tls ? ":443" : ":80");
-    buf_printf(why,
-               "'%s' is not a URL as browsers show it, like https://belfry.example.org/: lowercase, without a path, "
-               "and without the default port (443 for https, 80 for http)",
-               text);
-    return good || text[0] == 0;
+    const char *fault = url.len > URL_BYTES_MAX ? "it is too long" : url_fault(url, URL_ORIGIN);
+    if (fault == NULL && ends_with(url, bytes_start_with(url, BYTES_LIT("https://")) ? ":443" : ":80")) {
+        fault = "leave out the default port (443 for https, 80 for http)";
+    }
+    if (fault != NULL) {
+        buf_printf(why, "'%s' is not a URL as browsers show it, like https://belfry.example.org/: %s", text, fault);
+    }
+    return fault == NULL || text[0] == 0;
 }

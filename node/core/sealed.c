@@ -7,6 +7,7 @@
 
 #include "actors/shared/sealed_field.h"
 #include "actors/system/system.h"
+#include "node/base/text_file.h"
 #include "node/base/wipe.h"
 #include "node/core/identity.h"
 #include "node/crypto/key_file.h"
@@ -79,7 +80,7 @@ enum err sealed_read_given(const struct config *config, struct secrets *out, cha
     if (config->secret_file[0] != 0) {
         enum err err = key_file_read_secrets(config->secret_file, out);
         if (err != OK) {
-            char reason[128];
+            char reason[TEXT_FILE_WHY_BYTES];
             key_file_explain(config->secret_file, err, reason, sizeof reason);
             (void)snprintf(why, why_cap, "the secret file %.300s cannot be used: %s", config->secret_file, reason);
         }
@@ -100,7 +101,7 @@ enum err sealed_read_own(const char *data, struct secrets *out)
 
 void sealed_explain_own(const char *data, enum err err, char *why, size_t why_cap)
 {
-    char path[PATH_MAX], reason[128] = "it is corrupt";
+    char path[PATH_MAX], reason[TEXT_FILE_WHY_BYTES] = "it is corrupt";
     disk_path(data, SEALED_OWN_SECRET, path);
     if (err != ERR_CORRUPT) { /* a new secret, as key_file_explain suggests, would open nothing */
         key_file_explain(path, err, reason, sizeof reason);

@@ -12,9 +12,9 @@
 #include "node/base/text.h"
 #include "node/core/balance_policy.h"
 #include "node/core/rate_policies.h"
-#include "node/http/cors.h"
 #include "node/outbound/oidc_http.h"
 #include "node/outbound/s3_request.h"
+#include "node/outbound/url_check.h"
 
 enum { REASON_BYTES = 4096 };
 
@@ -24,6 +24,16 @@ static bool is_address(const char *value, struct host_port *out, struct buf *why
     bool good = host_port_parse(value, out, reason, sizeof reason);
     buf_add_str(why, good ? "" : reason);
     return good;
+}
+
+/* An empty value turns the setting off. */
+static bool is_web_url(const char *value, unsigned rules, struct buf *why)
+{
+    const char *fault = value[0] == 0 ? NULL : url_fault(bytes_str(value), rules);
+    if (fault != NULL) {
+        buf_printf(why, "'%s' is not a URL: %s", value, fault);
+    }
+    return fault == NULL;
 }
 
 bool setting_peer_listen(const char *value, struct buf *why)
@@ -85,13 +95,21 @@ void setting_origins_normalize(char *value)
     memset(to, 0, (size_t)(end - to));
 }
 
+/* An origin in another form than that of browsers would never match. */
 bool setting_origins(const char *value, struct buf *why)
 {
-    buf_printf(why,
-               "'%s' is not * or origins as browsers write them, separated by spaces, like "
-               "https://app.example.org: lowercase, with nothing after the host and port",
-               value);
-    return cors_are_origins(value);
+    for (struct bytes rest = bytes_str(value); rest.len > 0 && strcmp(value, "*") != 0;) {
+        struct bytes origin = bytes_cut(&rest, ' ');
+        const char *fault = origin.len == 0 ? NULL : url_fault(origin, URL_ORIGIN | URL_ANY_SCHEME);
+        if (fault != NULL) {
+            buf_printf(why,
+                       "'%.*s' is not an origin like https://app.example.org: %s; give * alone, or origins with "
+                       "spaces between them",
+                       (int)origin.len, (const char *)origin.ptr, fault);
+            return false;
+        }
+    }
+    return true;
 }
 
 bool setting_s3_addressing(const char *value, struct buf *why)
@@ -160,6 +178,9 @@ bool setting_oidc_signup(const char *value, struct buf *why)
 
 bool setting_issuer(const char *value, struct buf *why)
 {
+    if (!is_web_url(value, URL_ANY_CASE, why)) {
+        return false;
+    }
     buf_printf(why, "'%s' must start with https:// unless it is on this machine", value);
     return value[0] == 0 || oidc_is_safe(value);
 }
@@ -213,7 +234,8 @@ bool setting_mail_link_url(const char *value, struct buf *why)
                    value);
         return false;
     }
-    return is_claim(value, why);
+    bool is_web = strncmp(value, "http:", scheme + 1) == 0 || strncmp(value, "https:", scheme + 1) == 0;
+    return (!is_web || is_web_url(value, 0, why)) && is_claim(value, why);
 }
 
 bool setting_password_policy(const char *value, struct buf *why)
@@ -254,12 +276,11 @@ bool setting_address(const char *value, struct buf *why)
 bool setting_push_contact(const char *value, struct buf *why)
 {
     struct bytes rest = bytes_str(value), scheme = bytes_cut(&rest, ':');
-    buf_printf(why, "'%s' is neither mailto:ADDRESS nor https://NAME", value);
-    if (bytes_is(scheme, "mailto")) {
-        return strchr(value, ' ') == NULL && mail_can_reach(rest);
+    if (bytes_is(scheme, "https")) {
+        return is_web_url(value, 0, why);
     }
-    return value[0] == 0 || (bytes_is(scheme, "https") && bytes_start_with(rest, BYTES_LIT("//")) && rest.len > 2 &&
-                             strchr(value, ' ') == NULL);
+    buf_printf(why, "'%s' is neither mailto:ADDRESS nor https://NAME", value);
+    return value[0] == 0 || (bytes_is(scheme, "mailto") && strchr(value, ' ') == NULL && mail_can_reach(rest));
 }
 
 /* RFC 7065. Browsers refuse to create a connection if one URL is malformed, which would break direct calls too. */
@@ -322,6 +343,5 @@ bool setting_port_range(const char *value, struct buf *why)
 
 bool setting_url(const char *value, struct buf *why)
 {
-    buf_printf(why, "'%s' does not begin with http:// or https://", value);
-    return value[0] == 0 || strncmp(value, "http://", 7) == 0 || strncmp(value, "https://", 8) == 0;
+    return is_web_url(value, 0, why);
 }

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "node/base/bytes.h"
+#include "node/base/text_file.h"
 #include "tests/support/test.h"
 
 #define BOM "\xEF\xBB\xBF"
@@ -12,7 +13,7 @@
 
 static char path[] = "/tmp/key_file_test-XXXXXX";
 
-/* width: 2 turns ASCII into UTF-16 without a byte order mark, and 4 into UTF-32. */
+/* width: 2 turns ASCII into UTF-16 without a byte order mark. */
 static void write_file(const char *text, size_t width)
 {
     FILE *file = fopen(path, "we");
@@ -36,7 +37,7 @@ static void expect_key(const char *text, size_t width)
 static void expect_no_key(const char *text, size_t width, const char *reason)
 {
     uint8_t key[KEY_FILE_BYTES];
-    char why[128];
+    char why[TEXT_FILE_WHY_BYTES];
     write_file(text, width);
     assert_int_equal(key_file_read(path, key), ERR_CORRUPT);
     key_file_explain(path, ERR_CORRUPT, why, sizeof why);
@@ -51,7 +52,6 @@ static void test_white_space_around_keys_is_skipped(void **state)
     expect_key(KEY "\r\n", 1);
     expect_key(BOM KEY "\n", 1);
     expect_key("\n \t" KEY " \n\n", 1);
-    expect_key(KEY "\r\n", 2);
     write_file(BOM KEY "\r\n\r\n" BOM "00000000000000000000000000000000" HALF "\r", 1);
     assert_int_equal(key_file_read_secrets(path, &secrets), OK);
     assert_int_equal(secrets.len, 2);
@@ -65,24 +65,21 @@ static void test_what_is_not_a_key_is_explained(void **state)
     expect_no_key("\n" HALF "\n", 1, "line 2 (32 bytes) is not 64 hexadecimal digits");
     expect_no_key(HALF "5a5a5a5a5a5a5a5a5a5a5a5a5a5a5axx", 1, "a new key opens no existing data");
     expect_no_key(" \n", 1, "it is empty");
-    expect_no_key(KEY, 4, "UTF-32");
+    expect_no_key(KEY, 2, "iconv -f utf-16 -t utf-8");
     expect_no_key(KEY "\n" KEY, 1, "several keys");
     expect_no_key(KEY "\n" KEY "\n" KEY "\n" KEY "\n" KEY, 1, "more than 4 keys");
 }
 
-static void test_a_password_is_the_same_in_every_encoding(void **state)
+static void test_a_password_is_never_cut_at_a_nul(void **state)
 {
-    char password[16], why[128];
+    char password[16], why[TEXT_FILE_WHY_BYTES];
     (void)state;
     write_file(BOM "secret\r\n", 1);
     assert_int_equal(key_file_read_password(path, password, sizeof password), OK);
     assert_string_equal(password, "secret");
-    write_file("\r\nsecret\r\n", 2);
-    assert_int_equal(key_file_read_password(path, password, sizeof password), OK);
-    assert_string_equal(password, "secret");
-    write_file("secret\r\n", 4);
+    write_file("secret\r\n", 2);
     assert_int_equal(key_file_read_password_why(path, password, sizeof password, why, sizeof why), ERR_CORRUPT);
-    assert_string_equal(why, "it is UTF-32; save it as UTF-8");
+    assert_non_null(strstr(why, "it has a NUL byte"));
     assert_string_equal(password, "");
 }
 
@@ -103,6 +100,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_white_space_around_keys_is_skipped),
                                        cmocka_unit_test(test_what_is_not_a_key_is_explained),
-                                       cmocka_unit_test(test_a_password_is_the_same_in_every_encoding)};
+                                       cmocka_unit_test(test_a_password_is_never_cut_at_a_nul)};
     return cmocka_run_group_tests(tests, create_file, remove_file);
 }

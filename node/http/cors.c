@@ -6,28 +6,6 @@
  * this length. */
 enum { OURS = LIMIT_MAP_ENTRIES + 14, OURS_BYTES = sizeof "belfry-header-" - 1 + LIMIT_MAP_KEY_BYTES };
 
-/* RFC 6454 section 6.2: scheme://host:port in small letters, and no path. */
-bool cors_are_origins(const char *origins)
-{
-    static const char name[] = "abcdefghijklmnopqrstuvwxyz0123456789-._:[]", dots[] = "://";
-    if (strcmp(origins, "*") == 0) {
-        return true;
-    }
-    for (origins += strspn(origins, " "); *origins != 0; origins += strspn(origins, " ")) {
-        size_t scheme = strspn(origins, "abcdefghijklmnopqrstuvwxyz0123456789+-.");
-        if (scheme == 0 || strncmp(origins + scheme, dots, sizeof dots - 1) != 0) {
-            return false;
-        }
-        origins += scheme + sizeof dots - 1;
-        size_t host = strspn(origins, name);
-        if (host == 0 || (origins[host] != ' ' && origins[host] != 0)) {
-            return false;
-        }
-        origins += host;
-    }
-    return true;
-}
-
 bool cors_names(const char *origins, struct bytes origin)
 {
     while (*origins != 0) {

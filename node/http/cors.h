@@ -4,8 +4,6 @@
 
 #include "node/http/http.h"
 
-/* Whether the text is "*", or a list of origins as browsers write them. An origin in another form would never match. */
-bool cors_are_origins(const char *origins);
 /* Whether the list names this origin. "*" names none. */
 bool cors_names(const char *origins, struct bytes origin);
 /* Whether a browser sent this for a page of another site, whose origin the list does not name. */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "node/base/text_file.h"
+#include "node/import/import_text.h"
 #include "node/import/operator_import_pg_dump.h"
 #include "node/import/operator_import_values.h"
 
@@ -58,7 +59,7 @@ static const char *json_problem(const json_error_t *error)
                : "invalid or truncated JSON";
 }
 
-/* text_file_check has refused NUL bytes, so json_loadb is strict here (node/codec/json_parse.h). */
+/* import_text_check has refused NUL bytes, so json_loadb is strict here (node/codec/json_parse.h). */
 static bool read_json(struct bytes whole, json_t *tables, char *why)
 {
     for (struct bytes text = skip_space(whole); text.len > 0;) {
@@ -119,7 +120,7 @@ static const char *other_form(struct bytes begin)
     return begin.len == 0 ? "empty" : NULL;
 }
 
-json_t *dump_read(struct bytes text, char why[DUMP_WHY_BYTES])
+json_t *dump_read(struct bytes text, bool is_converted, char why[DUMP_WHY_BYTES])
 {
     json_t *tables = json_object();
     struct bytes begin = skip_space(text);
@@ -128,10 +129,11 @@ json_t *dump_read(struct bytes text, char why[DUMP_WHY_BYTES])
     if (text.len > INT32_MAX) { /* jansson counts in int */
         (void)snprintf(why, DUMP_WHY_BYTES, "it is larger than 2 GiB");
     } else if (form == NULL && bytes_start_with(begin, BYTES_LIT("--"))) {
-        good = pg_dump_read(text, tables, why);
+        bool has_mark = text_file_skip_bom(text).len < text.len; /* an editor has saved it as UTF-8 */
+        good = pg_dump_read(text, is_converted || has_mark, tables, why);
     } else if (bytes_start_with(begin, BYTES_LIT("[")) || bytes_start_with(begin, BYTES_LIT("{"))) {
-        good = text_file_check(text, why, DUMP_WHY_BYTES) && read_json(text, tables, why);
-    } else {
+        good = import_text_check(text, why, DUMP_WHY_BYTES) && read_json(text, tables, why);
+    } else if (form != NULL || import_text_check(text, why, DUMP_WHY_BYTES)) {
         (void)snprintf(why, DUMP_WHY_BYTES, "it is neither JSON nor the plain text of pg_dump%s%s",
                        form == NULL ? "" : ": it is ", form == NULL ? "" : form);
     }

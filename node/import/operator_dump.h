@@ -8,8 +8,8 @@
 
 #include "node/import/operator_import_table.h"
 
-/* Returns an object with the tables (operator_import_table.h) of a text that text_file_decode has decoded, with LF as
- * line end. NULL: the text is no whole dump, and `why` says so. */
-json_t *dump_read(struct bytes text, char why[DUMP_WHY_BYTES]);
+/* Returns an object with the tables (operator_import_table.h) of a text from import_text_convert. is_converted: it has
+ * become UTF-8, whatever it declares. NULL: the text is no whole dump, and `why` says so. */
+json_t *dump_read(struct bytes text, bool is_converted, char why[DUMP_WHY_BYTES]);
 
 #endif

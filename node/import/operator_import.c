@@ -10,9 +10,9 @@
 #include "node/base/last_words.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
-#include "node/base/text_file.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_table.h"
+#include "node/import/import_text.h"
 #include "node/import/operator_dump.h"
 #include "node/import/operator_import_accounts.h"
 #include "node/import/operator_import_report.h"
@@ -130,7 +130,7 @@ static int flush(struct import *import, int type)
     return end;
 }
 
-/* Only pg_dump's rows get this far with another encoding. */
+/* Only the escapes in pg_dump's rows, such as \351, get this far with another encoding. */
 static void explain_encoding(const struct import *import, int type, json_t *thing, char *why, size_t why_cap)
 {
     for (void *at = json_object_iter(thing); at != NULL; at = json_object_iter_next(thing, at)) {
@@ -351,7 +351,7 @@ static void exit_without_memory(void)
 }
 
 /* Returns the product's tables, or NULL after saying why there are none. */
-static json_t *read_tables(enum product product, const char *path)
+static json_t *read_tables(enum product product, const char *path, const char *encoding)
 {
     static const char *const dump_commands[] = {
         [PRODUCT_MINITWIT] = ("sqlite3 -json minitwit.db 'begin; select * from user; select * from follower; "
@@ -360,19 +360,18 @@ static json_t *read_tables(enum product product, const char *path)
         [PRODUCT_TASKS] = "for c in users tasks; do mongoexport -d DATABASE -c $c; done",
         [PRODUCT_CHAT] = "pg_dump DATABASE",
         [PRODUCT_BEEP] = "pg_dump DATABASE"};
-    const unsigned flags = TEXT_FILE_LF | TEXT_FILE_ANY_BYTES;
     struct buf text = {0};
     char why[DUMP_WHY_BYTES];
-    enum err err = strcmp(path, "-") == 0 ? text_file_read_fd(STDIN_FILENO, INT32_MAX, flags, &text, why, sizeof why)
-                                          : text_file_read(path, INT32_MAX, flags, &text, why, sizeof why);
-    json_t *tables = err == OK ? dump_read(buf_bytes(&text), why) : NULL;
+    bool is_read =
+        import_text_read(path, &text, why, sizeof why) && import_text_convert(&text, encoding, why, sizeof why);
+    json_t *tables = is_read ? dump_read(buf_bytes(&text), encoding != NULL, why) : NULL;
     buf_free(&text);
     json_t *selected = tables == NULL ? NULL : import_select_tables(product, tables, why);
     json_decref(tables);
     if (selected == NULL) {
         report_line("belfry: %.200s: %s; nothing was done", path, why);
     }
-    if (selected == NULL && err == OK) {
+    if (selected == NULL && is_read) {
         report_line("A dump of %s is made with: %s", product_names[product], dump_commands[product]);
     }
     return selected;
@@ -388,7 +387,7 @@ int operator_import(struct line *line)
         return END_USAGE;
     }
     mem_on_exhaustion(exit_without_memory);
-    json_t *tables = read_tables((enum product)product, line->words[1]);
+    json_t *tables = read_tables((enum product)product, line->words[1], line->options[OPTION_ENCODING]);
     if (tables == NULL) {
         return END_FAILED;
     }

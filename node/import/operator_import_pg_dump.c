@@ -2,15 +2,16 @@
 #include "node/import/operator_import_pg_dump.h"
 
 #include <ctype.h>
-#include <iconv.h>
 #include <stdio.h>
 
 #include "node/base/text.h"
+#include "node/base/text_decoder.h"
 #include "node/base/text_file.h"
+#include "node/import/import_text.h"
 #include "node/import/operator_import_report.h"
 #include "node/import/operator_import_values.h"
 
-enum { ENCODING_BYTES = 32, UTF8_GROWTH = 3 /* the most bytes of UTF-8 for one byte of another encoding */ };
+enum { ENCODING_BYTES = 32 };
 
 struct reader {
     json_t *tables;
@@ -19,10 +20,8 @@ struct reader {
     json_t *columns;       /* their names */
     size_t inserts;
     bool is_complete, awaits_cluster_end;
-    bool is_utf8;                  /* the whole file, whatever it declares */
-    char encoding[ENCODING_BYTES]; /* as declared; empty for UTF-8 */
-    bool converts;
-    iconv_t converter;
+    bool is_utf8;                 /* the whole file, whatever it declares */
+    struct text_decoder *decoder; /* from the current database's encoding; NULL for UTF-8 */
     struct buf converted, value;
 };
 
@@ -39,50 +38,35 @@ static bool take(struct bytes *text, const char *prefix)
 
 /* ---- encodings ---- */
 
-static void stop_converting(struct reader *r)
-{
-    if (r->converts) {
-        (void)iconv_close(r->converter);
-    }
-    r->converts = false;
-    r->encoding[0] = 0;
-}
-
 /* Only PostgreSQL's server encodings are converted: in the others a backslash can be half of a character. */
 static void set_encoding(struct reader *r, struct bytes name)
 {
     static const char *const prefixes[][2] = {
         {"LATIN", "LATIN"}, {"WIN", "CP"}, {"ISO_8859_", "ISO-8859-"}, {"KOI8", "KOI8-"}, {"EUC_", "EUC-"}};
-    stop_converting(r);
-    for (size_t i = 0; i < ARRAY_LEN(prefixes) && name.len < ENCODING_BYTES; i++) {
+    text_decoder_close(r->decoder);
+    r->decoder = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(prefixes) && name.len < ENCODING_BYTES && !r->is_utf8; i++) {
         struct bytes rest = name;
         char iconv_name[2 * ENCODING_BYTES];
         if (take(&rest, prefixes[i][0])) {
-            (void)snprintf(r->encoding, sizeof r->encoding, "%.*s", (int)name.len, (const char *)name.ptr);
-            (void)snprintf(iconv_name, sizeof iconv_name, "%s%s", prefixes[i][1], r->encoding + strlen(prefixes[i][0]));
-            if (!r->is_utf8) {
-                r->converter = iconv_open("UTF-8", iconv_name);
-                r->converts = (intptr_t)r->converter != -1;
-            }
+            (void)snprintf(iconv_name, sizeof iconv_name, "%s%.*s", prefixes[i][1], (int)rest.len,
+                           (const char *)rest.ptr);
+            r->decoder = text_decoder_open(iconv_name);
         }
     }
 }
 
-/* A line that cannot be converted stays as it is, and its record is refused as not UTF-8. */
-static struct bytes as_utf8(struct reader *r, struct bytes line)
+/* Returns false if the line does not fit the encoding. pg_dumpall declares one for each database. */
+static bool convert_line(struct reader *r, struct bytes *line)
 {
-    if (r->is_utf8 && r->encoding[0] != 0 && text_chars(line) < line.len) {
-        report_line("guessed: the dump declares the encoding %s, but is valid UTF-8 and is read as that", r->encoding);
-        r->encoding[0] = 0;
+    if (r->decoder != NULL) {
+        r->converted.len = 0;
+        if (text_decode(r->decoder, *line, &r->converted) < line->len) {
+            return false;
+        }
+        *line = buf_bytes(&r->converted);
     }
-    if (!r->converts || line.len == 0) {
-        return line;
-    }
-    size_t cap = UTF8_GROWTH * line.len, in_left = line.len, out_left = cap;
-    char *out = (char *)buf_room(&r->converted, cap + line.len), *in = memcpy(out + cap, line.ptr, line.len);
-    bool good = iconv(r->converter, &in, &in_left, &out, &out_left) != (size_t)-1 &&
-                iconv(r->converter, NULL, NULL, &out, &out_left) != (size_t)-1;
-    return good ? bytes_of(r->converted.ptr, cap - out_left) : line;
+    return text_utf8_prefix(*line) == line->len;
 }
 
 /* ---- rows ---- */
@@ -224,7 +208,11 @@ static bool read_lines(struct reader *r, struct bytes text, char *why)
             (void)snprintf(why, DUMP_WHY_BYTES, "line %zu: white space was added to the lines, which changes values",
                            number);
             return false;
-        } else if (!read_row(r, as_utf8(r, line))) {
+        } else if (!convert_line(r, &line)) {
+            (void)snprintf(why, DUMP_WHY_BYTES, "it is not %s: line %zu. " IMPORT_TEXT_ADVICE,
+                           r->decoder == NULL ? "UTF-8" : "in its client_encoding", number);
+            return false;
+        } else if (!read_row(r, line)) {
             (void)snprintf(why, DUMP_WHY_BYTES, "line %zu: the number of values differs from the number of columns",
                            number);
             return false;
@@ -247,10 +235,11 @@ static const char *find_problem(const struct reader *r)
                           : "it has no rows (COPY statements): dump it without --schema-only";
 }
 
-bool pg_dump_read(struct bytes text, json_t *tables, char why[DUMP_WHY_BYTES])
+bool pg_dump_read(struct bytes text, bool is_utf8, json_t *tables, char why[DUMP_WHY_BYTES])
 {
-    struct reader r = {.tables = tables, .columns = json_array(), .is_utf8 = text_utf8_prefix(text) == text.len};
-    bool good = read_lines(&r, text, why);
+    struct reader r = {.tables = tables, .columns = json_array(), .is_utf8 = is_utf8};
+    bool good = text_file_check(text, TEXT_FILE_ANY_BYTES, IMPORT_TEXT_ADVICE, why, DUMP_WHY_BYTES) &&
+                read_lines(&r, text, why);
     if (good && find_problem(&r) != NULL) {
         (void)snprintf(why, DUMP_WHY_BYTES, "%s", find_problem(&r));
         good = false;
@@ -258,7 +247,7 @@ bool pg_dump_read(struct bytes text, json_t *tables, char why[DUMP_WHY_BYTES])
     if (good && r.inserts > 0) {
         report_line("skipped: %zu INSERT statement%s; only COPY is read", r.inserts, r.inserts == 1 ? "" : "s");
     }
-    stop_converting(&r);
+    text_decoder_close(r.decoder);
     json_decref(r.columns);
     buf_free(&r.converted);
     buf_free(&r.value);

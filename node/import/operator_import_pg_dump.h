@@ -4,8 +4,8 @@
 
 #include "node/import/operator_import_table.h"
 
-/* Adds the rows of each COPY to `tables`, converted from the encoding that the dump names. Returns false if the text is
- * no whole dump with such rows, and `why` says so. */
-bool pg_dump_read(struct bytes text, json_t *tables, char why[DUMP_WHY_BYTES]) MUST_USE;
+/* Adds the rows of each COPY to `tables`, converted from the encoding that the dump names unless `is_utf8` overrules
+ * it. Returns false if the text is no whole dump with such rows, and `why` says so. */
+bool pg_dump_read(struct bytes text, bool is_utf8, json_t *tables, char why[DUMP_WHY_BYTES]) MUST_USE;
 
 #endif

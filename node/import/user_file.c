@@ -1,20 +1,17 @@
 /* Detects the format of a file of users, and reads its records. */
 #include "node/import/user_file.h"
 
-#include <errno.h>
-#include <iconv.h>
 #include <stdio.h>
-#include <unistd.h>
 
-#include "node/base/text.h"
 #include "node/base/text_file.h"
 #include "node/base/wipe.h"
 #include "node/codec/json_parse.h"
+#include "node/import/import_text.h"
 #include "node/import/operator_import_report.h"
 #include "node/import/operator_import_values.h"
 #include "node/import/user_columns.h"
 
-enum { TITLE_LINES_MAX = 20, CONVERTED_BYTES = 4096 };
+enum { TITLE_LINES_MAX = 20 };
 
 PRINTF_LIKE(2, 3) static bool fail(struct user_file *file, const char *format, ...)
 {
@@ -25,46 +22,16 @@ PRINTF_LIKE(2, 3) static bool fail(struct user_file *file, const char *format, .
     return false;
 }
 
-static bool convert_to_utf8(struct user_file *file, const char *encoding)
-{
-    iconv_t converter = iconv_open("UTF-8", encoding);
-    if ((intptr_t)converter == -1) {
-        return fail(file, "the encoding %s is unknown; iconv --list has the names", encoding);
-    }
-    struct buf utf8 = {0};
-    char *from = (char *)file->text.ptr;
-    size_t left = file->text.len;
-    for (bool is_valid = true; is_valid && left > 0;) {
-        size_t capacity = CONVERTED_BYTES;
-        char *to = (char *)buf_room(&utf8, capacity);
-        is_valid = iconv(converter, &from, &left, &to, &capacity) != (size_t)-1 || errno == E2BIG;
-        utf8.len += CONVERTED_BYTES - capacity;
-    }
-    (void)iconv_close(converter);
-    buf_wipe(&file->text);
-    file->text = utf8;
-    return left == 0 || fail(file, "it is not in the encoding %s", encoding);
-}
-
 static bool read_text(struct user_file *file, const char *path, const char *encoding)
 {
-    const unsigned flags = TEXT_FILE_LF | TEXT_FILE_ANY_BYTES;
-    char reason[TEXT_FILE_WHY_BYTES];
-    enum err err = strcmp(path, "-") == 0
-                       ? text_file_read_fd(STDIN_FILENO, INT32_MAX, flags, &file->text, reason, sizeof reason)
-                       : text_file_read(path, INT32_MAX, flags, &file->text, reason, sizeof reason);
-    if (err != OK) {
-        return fail(file, "%s", reason);
+    if (!import_text_read(path, &file->text, file->fault, sizeof file->fault)) {
+        return false;
     }
     if (bytes_start_with(buf_bytes(&file->text), BYTES_LIT("PK\3\4"))) {
         return fail(file, "it is a workbook or a ZIP archive; save it as CSV");
     }
-    bool is_utf8 = text_utf8_prefix(buf_bytes(&file->text)) == file->text.len;
-    if (!is_utf8 && encoding != NULL && !convert_to_utf8(file, encoding)) {
-        return false;
-    }
-    return text_file_check(buf_bytes(&file->text), reason, sizeof reason) ||
-           fail(file, "%s, or name its encoding, as in --encoding windows-1252", reason);
+    return import_text_convert(&file->text, encoding, file->fault, sizeof file->fault) &&
+           import_text_check(buf_bytes(&file->text), file->fault, sizeof file->fault);
 }
 
 static struct bytes take_line(struct csv *cursor)
@@ -193,7 +160,7 @@ bool user_file_open(struct user_file *file, const char *path, const char *encodi
     if (!read_text(file, path, encoding)) {
         return false;
     }
-    file->cursor = (struct csv){.rest = buf_bytes(&file->text), .line = 1};
+    file->cursor = (struct csv){.rest = text_file_skip_bom(buf_bytes(&file->text)), .line = 1};
     struct bytes first = BYTES_NONE;
     for (struct csv ahead = file->cursor; first.len == 0 && ahead.rest.len > 0;) {
         first = take_line(&ahead);

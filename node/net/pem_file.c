@@ -199,7 +199,11 @@ static const char *describe_der(const struct reader *reader)
 static bool reader_open(struct reader *reader, const char *path, char *why)
 {
     *reader = (struct reader){.why = why};
-    if (text_file_read(path, FILE_BYTES_MAX, TEXT_FILE_ANY_BYTES, &reader->text, why, PEM_FILE_WHY_BYTES) != OK) {
+    if (text_file_read(path, FILE_BYTES_MAX, TEXT_FILE_BINARY, &reader->text, why, PEM_FILE_WHY_BYTES) != OK) {
+        return false;
+    }
+    if (!is_der(reader) && text_file_decode(&reader->text, TEXT_FILE_ANY_BYTES, why, PEM_FILE_WHY_BYTES) != OK) {
+        buf_wipe(&reader->text);
         return false;
     }
     why[0] = 0;
@@ -253,10 +257,6 @@ static void read_certificate_blocks(struct reader *reader, STACK_OF(X509) * cert
             (void)fail_at(reader, block.label.ptr, "the block is not a valid certificate in base64; copy it again");
         }
         buf_free(&der);
-    }
-    const uint8_t *nul = find(buf_bytes(&reader->text), BYTES_LIT("\0"));
-    if (nul != NULL && reader->why[0] == 0 && sk_X509_num(certificates) > 0) {
-        explain_line(reader, nul, "a part of the file is binary or UTF-16, and is ignored; save it all as UTF-8 PEM");
     }
 }
 

@@ -26,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     struct bytes content_type = bytes_cut(&page, '\n');
     void *decoder = page_decoder_open(content_type, page);
     page_summary_read(decoder, page, &packed);
-    page_decoder_close(decoder);
+    text_decoder_close(decoder);
     CHECK(page_summary_unpack(buf_bytes(&packed), &summary));
     packed.len = 0;
     page_summary_read_oembed(page, &packed);

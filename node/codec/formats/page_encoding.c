@@ -1,10 +1,7 @@
-/* The HTML Standard's encoding sniffing algorithm, with the Encoding Standard's labels. iconv converts. */
+/* Finds the encoding that a page declares, by the Encoding Standard's labels. */
 #include "node/codec/formats/page_encoding.h"
 
-#include <errno.h>
-#include <iconv.h>
-
-#include "node/base/text.h"
+#include "node/base/text_file.h"
 #include "node/codec/formats/html_prescan.h"
 
 /* iconv's name, which is often that of a superset, and the labels without their punctuation. A page cannot choose any
@@ -12,7 +9,8 @@
 static const char *const encodings[][2] = {
     {"UTF-8", "utf8 unicode11utf8 unicode20utf8 xunicode20utf8"},
     {"UTF-16BE", "utf16be unicodefffe"},
-    {"UTF-16LE", "utf16le utf16 unicode unicodefeff csunicode ucs2 iso10646ucs2"},
+    {"UTF-16LE", "utf16le unicodefeff"},
+    {"UTF-16", "utf16 unicode csunicode ucs2 iso10646ucs2"},
     {"IBM866", "ibm866 866 cp866 csibm866"},
     {"ISO-8859-2", "iso88592 iso885921987 isoir101 latin2 l2 csisolatin2"},
     {"ISO-8859-3", "iso88593 iso885931988 isoir109 latin3 l3 csisolatin3"},
@@ -71,18 +69,6 @@ static const char *encoding_of_label(struct bytes label)
     return NULL;
 }
 
-static const char *encoding_of_bom(struct bytes page)
-{
-    static const char *const marks[][2] = {
-        {"UTF-8", "\xef\xbb\xbf"}, {"UTF-16BE", "\xfe\xff"}, {"UTF-16LE", "\xff\xfe"}};
-    for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
-        if (bytes_start_with(page, bytes_str(marks[i][1]))) {
-            return marks[i][0];
-        }
-    }
-    return NULL;
-}
-
 /* A declaration counts after the first 1,024 bytes too: there a browser's parser changes the encoding. */
 static const char *declared_encoding(struct bytes page)
 {
@@ -103,57 +89,23 @@ static const char *declared_encoding(struct bytes page)
     return encoding != NULL && strstr(encoding, "UTF-16") != NULL ? "UTF-8" : encoding;
 }
 
-/* Whether the page has at least as many multibyte characters as invalid bytes. */
-static bool is_mostly_utf8(struct bytes page)
+struct text_decoder *page_decoder_open(struct bytes content_type, struct bytes page)
 {
-    size_t characters = 0, invalid = 0;
-    for (size_t at = 0; at < page.len; at++) {
-        for (size_t end = at + text_utf8_prefix(bytes_of(page.ptr + at, page.len - at)); at < end; at++) {
-            characters += page.ptr[at] >= 0xc0;
-        }
-        invalid += at < page.len;
+    if (text_file_skip_bom(page).len < page.len) { /* its author has declared UTF-8, whatever the server's default */
+        return NULL;
     }
-    return characters >= invalid;
-}
-
-void *page_decoder_open(struct bytes content_type, struct bytes page)
-{
-    const char *encoding = encoding_of_bom(page);
-    if (encoding == NULL) {
-        encoding = encoding_of_label(html_parameter(content_type, "charset"));
-    }
+    const char *encoding = encoding_of_label(html_parameter(content_type, "charset"));
     if (encoding == NULL) {
         encoding = declared_encoding(page);
     }
-    if (encoding == NULL) {
-        encoding = is_mostly_utf8(page) ? "UTF-8" : "CP1252";
-    }
-    if (strcmp(encoding, "UTF-8") == 0) {
-        return NULL;
-    }
-    iconv_t decoder = iconv_open("UTF-8", encoding);
-    return (intptr_t)decoder == -1 ? NULL : decoder;
+    return encoding == NULL || strcmp(encoding, "UTF-8") == 0 ? NULL : text_decoder_open(encoding);
 }
 
-void page_decoder_close(void *decoder)
+void page_decode(struct text_decoder *decoder, struct bytes page, struct buf *out)
 {
-    if (decoder != NULL) {
-        (void)iconv_close(decoder);
+    for (size_t at = text_decode(decoder, page, out); at < page.len;) {
+        buf_add_lit(out, PAGE_UNREADABLE);
+        at++;
+        at += text_decode(decoder, bytes_of(page.ptr + at, page.len - at), out);
     }
-}
-
-void page_decode(void *decoder, struct bytes page, struct buf *out)
-{
-    const struct bytes replacement = BYTES_LIT("\ufffd");
-    size_t capacity = 3 * page.len + 4, left = page.len;
-    char *from = (char *)(uintptr_t)page.ptr; /* NOLINT(performance-no-int-to-ptr): iconv lacks a const */
-    char *to = (char *)buf_room(out, capacity);
-    while (left > 0 && iconv(decoder, &from, &left, &to, &capacity) == (size_t)-1 && errno == EILSEQ && left > 0 &&
-           capacity >= replacement.len) {
-        to = mempcpy(to, replacement.ptr, replacement.len);
-        capacity -= replacement.len;
-        from++;
-        left--;
-    }
-    out->len = (size_t)(to - (char *)out->ptr);
 }

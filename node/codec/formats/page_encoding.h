@@ -2,12 +2,15 @@
 #ifndef BELFRY_CODEC_PAGE_ENCODING_H
 #define BELFRY_CODEC_PAGE_ENCODING_H
 
-#include "node/base/bytes.h"
+#include "node/base/text_decoder.h"
 
-/* Returns a converter from the page's encoding, or NULL for UTF-8. It may open files of the C library. */
-void *page_decoder_open(struct bytes content_type, struct bytes page);
-void page_decoder_close(void *decoder);
-/* Appends the page as UTF-8, with U+FFFD for each invalid byte. It makes no system call but for memory. */
-void page_decode(void *decoder, struct bytes page, struct buf *out);
+/* Stands for each byte that does not fit the page's encoding. The HTML parser writes the same for invalid UTF-8. */
+#define PAGE_UNREADABLE "\ufffd"
+
+/* Returns a decoder for the encoding in Content-Type, or else in the page. NULL: the page is UTF-8, or declares
+ * nothing. It may open files of the C library. */
+struct text_decoder *page_decoder_open(struct bytes content_type, struct bytes page);
+/* Appends the page as UTF-8. It makes no system call but for memory. */
+void page_decode(struct text_decoder *decoder, struct bytes page, struct buf *out);
 
 #endif

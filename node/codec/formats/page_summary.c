@@ -41,7 +41,8 @@ static size_t char_len(struct bytes text, size_t at)
     return len;
 }
 
-/* Keeps the first text, as one line. One that is too long ends with an ellipsis. */
+/* Keeps the first text, as one line. One that is too long ends with an ellipsis. One with bytes that did
+ * not convert is left out, since it would be shown garbled. */
 static void keep_line(struct buf *out, const char *value, enum part part)
 {
     struct bytes text = bytes_str(value);
@@ -56,6 +57,10 @@ static void keep_line(struct buf *out, const char *value, enum part part)
         if (text.ptr[at] <= ' ' || text_has_controls(bytes_of(text.ptr + at, len))) {
             has_gap = out->len > 0;
             continue;
+        }
+        if (bytes_is(bytes_of(text.ptr + at, len), PAGE_UNREADABLE)) {
+            out->len = 0;
+            return;
         }
         room -= 1 + has_gap;
         if (room < 1) {

@@ -34,17 +34,24 @@ def preview(user, text):
     ("", "<!-- > <meta charset=koi8-r> --><link title='<meta charset=koi8-r>'>", "utf-8", "Café"),
     ("", "<script>'<meta charset=koi8-r>'</script><meta name=a content='charset=koi8-r'>", "utf-8", "Café"),
     pytest.param("", "<link rel=a>" * 500 + "<meta charset=gb2312>", "gbk", "中文", id="late"),
-    ("", "", "cp1252", "Café €"),
     ("", "<!-- \udca9 -->", "utf-8", "蘋果"),
     ("", "<meta charset=utf-16>", "utf-8", "Café"),
     ("", '<?xml version="1.0" encoding="latin2"?>', "iso8859-2", "Łódź"),
     ("; charset=none", "<meta charset=nothing><meta charset=tis-620>", "cp874", "ไทย"),
     ('; charset="UTF-8"', "<meta charset=latin1>", "utf-8", "Café"),
     ("; charset=iso-2022-jp", "", "iso2022-jp", "日本"),
-    *(("; charset=latin1", "\ufeff", codec, "Café 🎉") for codec in ("utf-8", "utf-16-le", "utf-16-be"))))
+    ("; charset=latin1", "\ufeff", "utf-8", "Café 🎉"),
+    *(("; charset=utf-16", "\ufeff", codec, "Café 🎉") for codec in ("utf-16-le", "utf-16-be"))))
 def test_a_pages_encoding(ada, site, parameter, head, codec, title):
     page = f"{head}<title>{title}</title>".encode(codec, "surrogateescape")
     assert preview(ada, site.add(page, "text/html" + parameter)).get("title") == title
+
+
+@pytest.mark.parametrize("parameter", ("", "; charset=utf-8", "; charset=shift_jis"))
+def test_text_that_does_not_convert_is_left_out(ada, site, parameter):
+    page = b'<meta property=og:title content="Caf\xe9 \xff"><title>Plain</title><meta name=description content="\xff">'
+    found = preview(ada, site.add(page + b"cut inside \xe3", "text/html" + parameter))
+    assert (found["title"], found.get("description")) == ("Plain", None)
 
 
 @pytest.mark.parametrize("text, end", (

@@ -75,7 +75,7 @@ PAGES = {
     "Привет": ("<title>Привет</title>".encode("koi8-r"), {"media": "text/html; charset=KOI8-R"}),
     "日本": ('<meta charset="Shift_JIS"><title>日本</title>'.encode("shift_jis"), {}),
     "“é”": ("<title>“é”</title>".encode("cp1252"), {"media": "text/html;charset=iso-8859-1"}),
-    "a\ufffd": (b"<meta charset=utf-8><title>a\xff</title>", {}),
+    "readable": (b'<meta property="og:title" content="a\xff"><title>readable</title>', {}),
     "in the body": ("<head></head><svg><title>no</title></svg>" + meta(title="in the body"), {}),
     "late": ("<head><script>" + "f(x);" * 130_000 + "</script><title>late</title></head>", {}),
     "endless": (gzip.compress(b"<title>endless</title></head>" + b"<div>" * 4_000_000), {"Content_Encoding": "gzip"}),

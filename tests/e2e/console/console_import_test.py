@@ -15,7 +15,9 @@ pytestmark = [pytest.mark.release, pytest.mark.needs("browser")]
 MARKUP = "<img src=x onerror=alert(1)>"
 CHOOSE = """files => {
     const field = document.querySelector("dialog [type=file]"), chosen = new DataTransfer()
-    for (const [name, text] of Object.entries(files)) chosen.items.add(new File([text], name))
+    for (const [name, content] of Object.entries(files)) {
+        chosen.items.add(new File([Array.isArray(content) ? Uint8Array.from(content) : content], name))
+    }
     field.files = chosen.files
     field.dispatchEvent(new Event("change"))
 }"""
@@ -93,6 +95,26 @@ def shared_list(owner, member):
     for user in owner, member:
         user.call("PUT", f"/lists/{made}/members/{member.name}")
     return made
+
+
+def test_an_encoding_is_asked_for_each_file_that_needs_one(page):
+    def saved(title, encoding, mark=""):
+        return list(f"{mark}TYPE,CONTENT\r\ntask,{title}".encode(encoding))
+
+    def declare(index, encoding):
+        page.js("""([index, value]) => Object.assign(document.querySelectorAll("dialog select")[index], {value})
+            .dispatchEvent(new Event("change"))""", [index, encoding])
+
+    choose(page, {"a.csv": saved("Café", "utf-8"), "b.csv": saved("Łódź", "cp1250"), "c.csv": saved("Œuf €", "cp1252"),
+                  "d.csv": saved("Über", "utf-16-le", "\ufeff"), "e.csv": saved("日本", "utf-16-be", "\ufeff")})
+    page.has("dialog .error", "b.csv: This is not text in UTF-8")
+    page.lacks("dialog form")
+    review(page, "encoding")
+    declare(0, "Windows-1250")
+    page.has("dialog .error", "c.csv: This is not text in UTF-8")
+    declare(1, "Windows-1252")
+    page.has("dialog .found", "日本")
+    assert page.texts("dialog .found bdi") == ["Café", "Łódź", "Œuf €", "Über", "日本"]
 
 
 def test_preview_and_import(page, ada):

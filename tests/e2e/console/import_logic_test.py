@@ -67,8 +67,8 @@ class Console:
         print(json.dumps(action), file=self.process.stdin, flush=True)
         return json.loads(self.process.stdout.readline())
 
-    def read(self, content):
-        return self("read", file_of(content))
+    def read(self, content, **options):
+        return self("read", file_of(content) | options)
 
     def reminders(self, content):
         """The bodies, each with its remarks as one text. An only task also has those of the file."""
@@ -317,13 +317,14 @@ def test_a_file_as_a_spreadsheet_saves_it(console):
     text = todoist(*PROJECT)
     expected = console.read(text)
     for variant in (
-            todoist(*PROJECT, delimiter=";"), todoist(*PROJECT, delimiter="\t").encode("utf-16"), "\ufeff" + text,
-            ("\ufeff" + text).encode("utf-16-be"), todoist(*PROJECT, columns=COLUMNS[::-1], quoting=csv.QUOTE_ALL),
+            todoist(*PROJECT, delimiter=";"), todoist(*PROJECT, delimiter="\t"), "\ufeff" + text,
+            todoist(*PROJECT, columns=COLUMNS[::-1], quoting=csv.QUOTE_ALL),
             'My "tasks\n,,\n\n' + text + "\n,,,\n", "sep=,\n" + text, text.replace("\r\n", "\r"),
             text.replace("TYPE,CONTENT", "Type, content ").replace("task,", "Task,").replace("DATE_LANG", "Date lang")):
         assert console.read(variant) == expected, variant
-    legacy = console.read(text.encode("cp1252"))
-    assert legacy["reminders"] == expected["reminders"] and "Windows-1252" in legacy["remarks"][0]
+    for encoding in "Windows-1252", "UTF-16LE", "UTF-16BE":
+        assert "not text in UTF-8" in console.read(text.encode(encoding))["error"]
+        assert console.read(text.encode(encoding), encoding=encoding) == expected
 
 
 def test_what_does_not_fit_is_named(console):
@@ -359,6 +360,12 @@ SCHEDULES = [
     ("DUE:20590704T100000", "2059-07-04T08:00", "", ""), ("DUE:20590704T100000Z", "2059-07-04T10:00", "", ""),
     ("DUE;TZID=America/Chicago:20590704T100000", "2059-07-04T15:00", "", ""),
     ("DUE;TZID=America/Chicago:20200329T023000", "2020-03-29T07:30", "", ""),
+    ("DUE;TZID=Europe/Paris:20590330T023000|RRULE:FREQ=DAILY;", "2059-03-30T01:30",
+     "FREQ=DAILY;BYHOUR=2;BYMINUTE=30", ""),
+    ("DUE;TZID=Europe/Paris:20590329T023000|RRULE:FREQ=DAILY;COUNT=5|EXDATE:20590329", "2059-03-30T01:30",
+     "FREQ=DAILY;COUNT=4;BYHOUR=2;BYMINUTE=30", ""),
+    ("DUE;TZID=Europe/Paris:20590330T023000|RRULE:FREQ=HOURLY", "2059-03-30T01:30", "FREQ=HOURLY", ""),
+    ("DUE;TZID=Europe/Paris:20590330T033000|RRULE:FREQ=DAILY", "2059-03-30T01:30", "FREQ=DAILY", ""),
     ("DUE;TZID=America/Chicago:20201101T013000", "2020-11-01T06:30", "", ""),
     ("DUE;TZID=/example.org/2007_1/America/Chicago:20590704T100000", "2059-07-04T15:00", "", ""),
     ('DUE;TZID="Central Standard Time":20590704T100000', "2059-07-04T15:00", "", "Converted"),

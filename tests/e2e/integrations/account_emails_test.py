@@ -95,7 +95,7 @@ def test_waiting_reminders_do_not_keep_a_notice_out():
 
 def test_templates_are_reloaded_and_users_text_stays_text(smtp, tmp_path):
     verify, url = tmp_path / "verify-email.txt", "https://shop.example/account?lang=fr&a=%20"
-    verify.write_text("Subject: Bienvenue à {{ username }}\r\n\r\n{{username}} 100%s\r\n.\r\n{{link}}", "utf-16")
+    verify.write_text("Subject: Bienvenue à {{ username }}\r\n\r\n{{username}} 100%s\r\n.\r\n{{link}}", "utf-8-sig")
     (tmp_path / "verify-email.txt~").write_text("a backup")
     flags = "--partitions", "1", "--mail-templates", str(tmp_path), "--mail-link-url", url
     with contextlib.closing(Node(*flags, *smtp.flags)) as node:

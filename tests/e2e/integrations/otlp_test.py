@@ -48,7 +48,7 @@ def exporting(*flags):
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     text = f"# as Notepad saves it\r\nX-Api-Key: {API_KEY} \r\n\r\nx-dataset:belfry"
-    headers = private_file(tmp_path_factory.mktemp("otlp") / "headers", text.encode("utf-16"))
+    headers = private_file(tmp_path_factory.mktemp("otlp") / "headers", text.encode("utf-8-sig"))
     with exporting("--otlp-headers-file", headers) as started:
         yield started
 

@@ -104,4 +104,5 @@ def test_the_operator_sees_that_apple_refuses_a_token_without_a_contact():
 def test_a_contact_that_services_refuse_is_a_bad_setting(contact):
     done = subprocess.run([settings.BINARY, "serve", "--print-config", "--push-contact", contact],
                           capture_output=True, text=True)
-    assert done.returncode != 0 and "is neither mailto:ADDRESS nor https://NAME" in done.stderr
+    cause = "is not a URL" if contact == "https:" else "is neither mailto:ADDRESS nor https://NAME"
+    assert done.returncode != 0 and cause in done.stderr

@@ -139,8 +139,6 @@ SPELLINGS = {
     "CRLF": lambda pem: pem.replace(b"\n", b"\r\n"),
     "CR": lambda pem: pem.replace(b"\n", b"\r"),
     "a BOM before each block": lambda pem: pem.replace(b"-----BEGIN", BOM + b"-----BEGIN"),
-    "UTF-16": lambda pem: pem.decode().replace("\n", "\r\n").encode("utf-16"),
-    "UTF-16 without a BOM": lambda pem: pem.decode().encode("utf-16-be"),
     "indented": lambda pem: textwrap.indent(pem.decode(), " \t\u00a0").encode(),
     "blank lines and trailing spaces": lambda pem: pem.replace(b"\n", b" \n\n"),
     "joined without a line end": lambda pem: pem.replace(b"-----\n-----", b"-" * 10).rstrip(),
@@ -180,13 +178,10 @@ def test_renewal_may_change_the_type_of_key(server, key):
     server.wait_for(new)
 
 
-@pytest.mark.parametrize("tail, warning", [(MIDDLE.pem[1:], "has no valid BEGIN line"),
-                                           (MIDDLE.pem.decode().encode("utf-16"), "binary or UTF-16")],
-                         ids=["a hyphen is lost", "UTF-16 is appended"])
-def test_ignored_part_of_a_chain_gets_a_warning(server, tail, warning):
+def test_ignored_part_of_a_chain_gets_a_warning(server):
     new = leaf()
-    server.reload(cert=new.pem + tail, key=new.key_pem)
-    server.wait_for_log('"warn"', "/cert': line ", warning)
+    server.reload(cert=new.pem + MIDDLE.pem[1:], key=new.key_pem)
+    server.wait_for_log('"warn"', "/cert': line ", "has no valid BEGIN line")
     server.wait_for(new)
 
 
@@ -223,6 +218,8 @@ UNUSABLE_CERTIFICATES = {
     "empty": (b"", "it is empty"),
     "a web page": (b"<html>404</html>", "has no such PEM block"),
     "truncated": (chain(NEW)[:-100], f"line {len(NEW.pem.splitlines()) + 1}: the block has no matching END line"),
+    "UTF-16": (NEW.pem.decode().encode("utf-16"), "iconv -f utf-16 -t utf-8"),
+    "UTF-16 is appended": (NEW.pem + MIDDLE.pem.decode().encode("utf-16"), "it has a NUL byte"),
     "truncated DER": (NEW.der[:-9], "it looks like DER, but is truncated"),
     "DER, then PEM": (NEW.der + MIDDLE.pem, "other data after a DER certificate"),
     "a line is lost": (NEW.pem.replace(NEW.pem.splitlines()[3], b""), "line 1: the block is not a valid certificate"),
@@ -323,6 +320,6 @@ def test_client_authorities_are_read_in_the_same_forms_and_reloaded():
         server.node.start()
         assert admits(first) and not admits(second)
         commented = textwrap.indent(first.pem.decode(), "#").encode()
-        (server.dir / "ca").write_bytes(SPELLINGS["UTF-16"](commented + ROOT.pem + second.pem))
+        (server.dir / "ca").write_bytes(SPELLINGS["CRLF"](commented + ROOT.pem + second.pem))
         wait("the new authority", lambda: admits(second), interval=0.1, diagnose=server.node.log_tail)
         assert not admits(first)

@@ -77,6 +77,11 @@ def acknowledged(user):
     return {group["group"]: group["acked"] for group in user.get("/v1/topics/t/groups").json["items"]}
 
 
+def test_a_body_cannot_reorder_or_break_a_tables_line(node):
+    publish(node, r'"a\u202eb\u2028c\u2066d\u2029é"')
+    assert "a b c d é" in printed("topics", "peek", "t", "--data", node.data)
+
+
 def test_bodies_are_printed_as_published(node):
     user = publish(node, *BODIES)
     received = user.post("/v1/topics/t/groups/dead/receive", {"max": 50}).json["messages"]

@@ -119,7 +119,7 @@ def test_lack_of_memory_blames_no_entry(node):
 def test_a_corrupt_record_never_stops_a_start(node):
     crash_twice(node)
     line = node.record.read_text()
-    for content, count, warnings in [(line.replace("\n", " \r\n").encode("utf-16"), 1, 0),
+    for content, count, warnings in [(line.replace("\n", " \r\n").encode("utf-8-sig"), 1, 0),
                                      (b"\xff garbage\n" + line.encode(), 1, 1),
                                      (line.replace("crashes=2", "crashes=3").encode(), 0, 2), (bytes(4096), 0, 3)]:
         node.kill()

@@ -109,6 +109,10 @@ REFUSED = {
     "custom format": ("beep", b"PGDMP\x01\x0e\x00", "pg_restore -f - FILE"),
     "gzip": ("beep", gzip.compress(BEEP.encode()), "compressed with gzip"),
     "cp1252": ("remindme", b'[\n{"title": "caf\xe9"}]', "not UTF-8: line 2, column 15"),
+    "JSON in UTF-16": ("remindme", utf16(REMINDME), "--encoding utf-16"),
+    "pg_dump in UTF-16": ("chat", utf16(CHAT), "--encoding utf-16"),
+    "pg_dump against its declaration": (
+        "chat", pg_dump(users=[person(900, "never"), person(901, "rené")]).encode("cp1252"), "it is not UTF-8: line 9"),
     "NUL": ("minitwit", MINITWIT.replace("900", "900\0"), "a NUL byte"),
     "a column twice": ("minitwit", MINITWIT.replace("{", '{"username": "x", '), "the same column twice"),
 }
@@ -144,8 +148,9 @@ def test_json_encodings(im):
     dump = dumpdata([person(1, "zoë")], [{"id": 1, "title": "café", "created_by": "zoë"}])
     dump = json.dumps(json.loads(dump), ensure_ascii=False, indent=1)
     assert im.run("remindme", BOM + dump.encode()) == {"account": {"new": 1}, "reminder": {"new": 1}}
-    for saved in (utf16(dump), BOM + b"[]\n" + BOM + dump.replace('"title"', '"Title"').encode()):
-        assert im.run("remindme", saved) == {"account": {"same": 1}, "reminder": {"same": 1}}
+    for saved, *flags in ((utf16(dump), "--encoding=utf-16"), (dump.encode("cp1252"), "--encoding=windows-1252"),
+                          (BOM + b"[]\n" + BOM + dump.replace('"title"', '"Title"').encode(),)):
+        assert im.run("remindme", saved, *flags) == {"account": {"same": 1}, "reminder": {"same": 1}}
     assert [item["title"] for item in im.enter("zoë").get("/v1/reminders").json["items"]] == ["café"]
 
 
@@ -153,9 +158,14 @@ def test_pg_dump_encodings(im):
     dump = pg_dump(users=[person(1, "rené€")])
     assert im.run("chat", dump.replace("UTF8", "WIN1252").encode("cp1252")) == {"account": {"new": 1}}
     assert "rené€" in im.usernames()
-    for saved in (utf16(dump), BOM + dump.replace("\n", "\r").replace("é", r"\303\xa9").encode()):
-        assert im.run("chat", saved) == {"account": {"same": 1}}
-    assert im.run("chat", dump.encode("cp1252"), status=1) == {"account": {"refused": 1}}
+    legacy = dump.replace("UTF8", "WIN1252")
+    for saved, *flags in ((utf16(legacy), "--encoding=utf-16"), (dump.encode("cp1252"), "--encoding=windows-1252"),
+                          (legacy.encode(), "--encoding=utf-8"), (BOM + legacy.encode(),),
+                          (BOM + dump.replace("\n", "\r").replace("é", r"\303\xa9").encode(),)):
+        assert im.run("chat", saved, *flags) == {"account": {"same": 1}}
+    assert im.run("chat", legacy.encode("cp1252").replace(b"\x80", b"\x81"), status=1) == {}
+    assert "it is not in its client_encoding: line 8" in im.said
+    assert im.run("chat", dump.replace("é", r"\351"), status=1) == {"account": {"refused": 1}}
     assert "column username is not UTF-8 at its byte 4; use pg_dump --encoding=UTF8" in im.said
 
 
@@ -311,9 +321,9 @@ def test_spaces_import(im, tmp_path):
     assert status == 0 and "1 of its 1 users have an account" in said, said
     assert im.admin.get("/v1/spaces/" + said.split()[0]).json["name"] == "Jardin d'été"
     # The same file and list are the same import.
-    assert attempt(export, utf16(people.upper())) == (0, said)
+    assert attempt(export, people.upper().replace("\n", "\r\n").encode()) == (0, said)
     assert attempt(b"\n" + export.replace(b"\n", b"\r"), people.replace("\n", "\r").encode()) == (0, said)
-    for bad_export, bad_people, cause in ((utf16(export.decode()), people, "it is UTF-16"),
+    for bad_export, bad_people, cause in ((utf16(export.decode()), people, "iconv -f utf-16"),
                                           (export.replace("é".encode(), b"\xe9"), people, "the line is not UTF-8"),
                                           (export.replace(b"true", b"true\0"), people, "is not a JSON object"),
                                           (export + export, people, "text behind its last item"),

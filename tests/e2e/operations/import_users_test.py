@@ -239,11 +239,18 @@ def test_a_spreadsheet_gives_the_same_accounts(node, root):
     values = {"external_id": "007/a", "username": "Renée", "email": "renee@example.org", "email_verified": True,
               "last_name": 'Null, "Jr."', "claims": {"role": "editor"}}
     assert account(root, "007%2Fa").items() >= values.items()
-    for content in ([values], saved().encode("utf-8-sig"), saved(delimiter="\t").encode("utf-16"),
+    for content in ([values], saved().encode("utf-8-sig"), saved(delimiter="\t"),
                     "sep=;\nOur users\n\n" + saved("WAHR", delimiter=";", quoting=csv.QUOTE_ALL, lineterminator="\r")):
         assert run(node, content)[0] == {"unchanged": 1}
-    assert "not UTF-8: line 2" in run(node, saved().encode("cp1252"), status=1)[1]
-    assert run(node, saved().encode("cp1252"), "--encoding", "windows-1252")[0] == {"unchanged": 1}
+    for encoding, declared in ("cp1252", "windows-1252"), ("utf-16", "utf-16"), ("utf-16-be", "utf-16be"):
+        assert "name its encoding: --encoding" in run(node, saved().encode(encoding), status=1)[1]
+        assert run(node, saved().encode(encoding), "--encoding", declared)[0] == {"unchanged": 1}
+    for content, declared, cause in ((saved().encode("utf-8-sig"), "windows-1252", "declares UTF-8"),
+                                     (saved().encode("utf-16"), "windows-1252", "NUL byte"),
+                                     (saved().encode("cp1252"), "ascii", "does not fit its --encoding: line 2"),
+                                     (b"id,username\n1,\xf4\x90\x80\x80", "utf-8", "line 2, column 3"),
+                                     (saved(), "ansi", "ansi is unknown")):
+        assert cause in run(node, content, "--encoding", declared, status=1)[1]
 
 
 BAD_LINES = {

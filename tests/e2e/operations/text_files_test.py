@@ -32,7 +32,7 @@ def logged_warnings(node):
 @pytest.fixture(scope="module")
 def running(tmp_path_factory):
     folder = tmp_path_factory.mktemp("files")
-    config = private(folder / "conf", "signup = closed\rsignup = open\r".encode("utf-16"))
+    config = private(folder / "conf", "signup = closed\rsignup = open\r".encode("utf-8-sig"))
     secret = private(folder / "secret", b"\xef\xbb\xbf\r\n" + b"5a" * 32 + b" \r\n\r\n")
     password = private(folder / "password", b"secret \n")
     with contextlib.closing(Node("--partitions", "2", "--config", str(config), "--secret-file", str(secret),
@@ -46,10 +46,10 @@ def running(tmp_path_factory):
 def test_warnings_are_logged_at_the_start_and_at_a_reload(running):
     for part in ("conf:2: signup: also set in line 1", "did you mean BELFRY_LOG_LEVEL?", "ends with white space"):
         wait(part, lambda: any(part in warning for warning in logged_warnings(running)))
-    running.config.write_bytes(b"\xef\xbb\xbfsignup = closed# for now\r\n")
+    running.config.write_bytes(b"\xef\xbb\xbfsignup = invite\r\nsignup = closed\r\nsignup = closed # for now\r\n")
     running.send_signal(signal.SIGHUP)
-    wait("the new warning", lambda: any("conf:1: signup: the value ends at" in w for w in logged_warnings(running)))
-    assert "changed: signup" in running.log_text()
+    wait("the new warning", lambda: any("conf:3: signup: also set in line 2" in w for w in logged_warnings(running)))
+    wait("the change", lambda: "changed: signup" in running.log_text())
 
 
 def test_printed_settings_are_apart_from_warnings(tmp_path):
@@ -63,8 +63,8 @@ def test_printed_settings_are_apart_from_warnings(tmp_path):
 
 @pytest.mark.parametrize("content, status, message", [
     (None, 1, "cannot be used: there is no such file\n"),
-    ("secret".encode("utf-32"), 1, "cannot be used: it is UTF-32"),
-    (b'"secret"\n', 0, "the password is in quotation marks")], ids=["missing", "utf-32", "quoted"])
+    ("secret".encode("utf-16-le"), 1, "convert that with iconv -f utf-16 -t utf-8\n"),
+    (b'"secret"\n', 0, "the password is in quotation marks")], ids=["missing", "utf-16", "quoted"])
 def test_check_config_explains_a_password_file(tmp_path, content, status, message):
     path = tmp_path / "password"
     if content:
@@ -74,13 +74,19 @@ def test_check_config_explains_a_password_file(tmp_path, content, status, messag
     assert done[0] == status and message in done[2] and "belfry secret" not in done[2]
 
 
+def test_check_config_explains_a_config_file_in_utf16(tmp_path):
+    config = private(tmp_path / "conf", "signup = closed\r\n".encode("utf-16"))
+    status, _, errors = run("serve", "--check-config", "--config", config)
+    assert status != 0 and "iconv -f utf-16 -t utf-8" in errors
+
+
 def login_words(node, tmp_path):
     return "login", "ada", "--url", f"http://127.0.0.1:{node.port}", "--token-file", str(tmp_path / "token")
 
 
 @pytest.mark.parametrize("typed", [
-    b"correct horse\r\n", b"correct horse", b"\xef\xbb\xbf\ncorrect horse\r", "correct horse\r\n".encode("utf-16")],
-    ids=["crlf", "no-line-end", "bom", "utf-16"])
+    b"correct horse\r\n", b"correct horse", b"\xef\xbb\xbf\ncorrect horse\r"],
+    ids=["crlf", "no-line-end", "bom"])
 def test_login_reads_the_password(running, tmp_path, typed):
     status, printed, errors = run(*login_words(running, tmp_path), typed=typed)
     assert (status, errors) == (0, "") and "signed in" in printed
@@ -91,6 +97,8 @@ def test_login_explains_a_password_that_fails(running, tmp_path):
     assert status == 4 and "ends with white space" in errors
     status, _, errors = run(*login_words(running, tmp_path), typed=b"\r\n")
     assert status == 2 and "none was given" in errors
+    status, _, errors = run(*login_words(running, tmp_path), typed="correct horse\r\n".encode("utf-16"))
+    assert status == 2 and "iconv -f utf-16 -t utf-8" in errors
 
 
 @pytest.mark.real_time("it runs a command in the background")
@@ -124,3 +132,27 @@ def test_a_program_may_begin_with_a_byte_order_mark(running):
     assert running.ada.put("/v1/users/me/scripts/incoming", program).status == 200
     tried = running.ada.post("/v1/users/me/scripts/incoming/try", {**program, "text": "three"})
     assert tried.status == 200 and tried.json["log"].split() == ["one", "two", "three"]
+
+
+def test_publish_stores_what_was_given_or_nothing(running):
+    assert running.ada.put("/v1/topics/typed", {}).status == 201
+    latin = os.fsdecode(b"caf\xe9")
+
+    def publish(*words, typed=b""):
+        status, _, errors = run("topics", "publish", "typed", *words, "--data", running.data, typed=typed)
+        return status, errors
+
+    for words, name in ([latin], "MESSAGE"), (["a", "--tenant", latin], "--tenant"), (["a", "b=c", latin], "VALUE]..."):
+        status, errors = publish(*words)
+        assert status == 2 and f"{name} is not UTF-8 at its byte 4" in errors
+    for typed, cause in (b"caf\xe9", "not UTF-8"), ("a".encode("utf-16-le"), "NUL"), (b"x" * (2 ** 20 + 1), "larger"):
+        status, errors = publish("-", typed=typed)
+        assert status == 1 and cause in errors
+    assert publish("-", typed='{"a":"é"}\n'.encode()) == publish("café") == (0, "")
+    stored = running.ada.get("/v1/topics/typed/messages").json["items"]
+    assert sorted(message["body"] for message in stored) == ["café", '{"a":"é"}\n']
+
+
+def test_a_path_may_be_any_bytes(tmp_path):
+    path = tmp_path / os.fsdecode(b"caf\xe9")
+    assert belfry("secret", path, text=False).returncode == 0 and path.exists()

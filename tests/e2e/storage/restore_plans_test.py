@@ -48,7 +48,7 @@ def test_a_point_in_time_is_the_same_from_a_directory_and_from_s3(place):
         done, remote = restore(bucket, "remote")
     assert f"restored to {at}" in done.stdout and "applied increment" in done.stderr
     plan = place.folder / "plan"
-    plan.write_bytes(plan.read_text().replace("\n", " \r\n").encode("utf-16"))
+    plan.write_bytes(plan.read_text().replace("\n", " \r\n").encode("utf-8-sig"))
     assert restore(place, "local")[1] == remote != {}
     assert not list(place.folder.glob("plan.*"))
     assert "one node's share" in fails("serve", "--read-only", "--check-config", "--data", place.folder / "local")

@@ -203,13 +203,27 @@ def test_session_token_is_signed_and_renewed_from_its_file(s3, tmp_path, monkeyp
     assert s3.verify(0).startswith("whole")
 
 
-@pytest.mark.parametrize("encoding, line_end", [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("latin-1", "\r")])
+@pytest.mark.parametrize("encoding, line_end", [("utf-8-sig", "\r\n"), ("latin-1", "\r")])
 def test_credentials_file_as_editors_save_it(s3, tmp_path, encoding, line_end):
     s3.secret, credentials = "of the file", tmp_path / "credentials"
     credentials.touch(0o600)
     credentials.write_text('[other]\naws_session_token = t\n[ default ] # geändert\nAWS_ACCESS_KEY_ID = test \n'
                            'aws_secret_access_key = "of the file"', encoding, newline=line_end)
     assert s3.names("--s3-credentials-file", credentials) == []
+
+
+@pytest.mark.parametrize("secret", ["'a#b'", '"a#b"  # note', "a#b\t# note"])
+def test_comments_and_quotation_marks_are_no_part_of_a_key(s3, tmp_path, secret):
+    s3.secret, credentials = "a#b", tmp_path / "credentials"
+    credentials.touch(0o600)
+    credentials.write_text(f"aws_access_key_id = test  # note\naws_secret_access_key = {secret}\n")
+    assert s3.names("--s3-credentials-file", credentials) == []
+
+
+@pytest.mark.parametrize("endpoint, cause", [("http://127.0.0.1:99999", "Port number"), ("http:/127.0.0.1", "begin")])
+def test_a_malformed_endpoint_is_refused_with_its_fault(s3, endpoint, cause):
+    s3.endpoint = endpoint
+    assert cause in s3.verify(1)
 
 
 # ---- "could not find out" ----

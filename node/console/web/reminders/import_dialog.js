@@ -2,7 +2,7 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js"
 import { user } from "../net/api.js"
 import { openDialog } from "../ui/dialog.js"
-import { NAME_MAX, readFile } from "./import_file.js"
+import { ENCODINGS, NAME_MAX, readFile } from "./import_file.js"
 import { isWanted, planImport, readStored, runImport, wantedOf } from "./import_send.js"
 import { checkCount } from "./import_tasks.js"
 import { dress } from "../ui/later.js"
@@ -111,31 +111,43 @@ function Progress({ files, choices, total, close }) {
         ${say(hasEnded ? "close" : "importStop")}</button></p>`
 }
 
-/** One unreadable file refuses them all. */
-async function readAll(chosen) {
+/** One unreadable file refuses them all. encodings: by file, of those that are not UTF-8. It gains the file that needs
+ * one, so that a choice never applies to the other files. */
+async function readAll(chosen, encodings) {
   const files = []
   for (const file of chosen) {
-    const found = await readFile(file).catch(error => Promise.reject(new Error(`${file.name}: ${error.message}`)))
+    const found = await readFile(file, encodings.get(file)).catch(error => {
+      if (error.needsEncoding && !encodings.has(file)) encodings.set(file, undefined)
+      throw new Error(`${file.name}: ${error.message}`)
+    })
     files.push({ ...found, source: file.name })
     checkCount(files.reduce((sum, one) => sum + one.count, 0))
   }
   return files
 }
 
+const EncodingMenu = ({ file, encoding = "", declare }) => html`<${Field} as="select" name="encoding" value=${encoding}
+    label=${say("importEncodingOf", { name: file.name })} hint=${say("importEncodingHint")}
+    onChange=${({ target }) => declare(target.value)}>
+  <option value="" disabled></option>${ENCODINGS.map(one => html`<option value=${one}>${one}</option>`)}<//>`
+
 function Import({ close }) {
-  const [{ isReading, files, choices, problem, total }, setState] = useState({}), turn = useRef(0)
-  const choose = async ({ target }) => {
+  const [{ isReading, chosen, encodings, files, choices, problem, total }, setState] = useState({}), turn = useRef(0)
+  const read = async (chosen, encodings, input) => {
     const own = ++turn.current
-    setState({ isReading: true })
-    const next = await readAll([...target.files]).then(files => ({ files }), problem => ({ problem }))
+    setState({ isReading: true, chosen, encodings })
+    const next = await readAll(chosen, encodings).then(files => ({ files }), problem => ({ problem }))
     if (own !== turn.current) return
-    if (next.problem) target.value = "" // or choosing the corrected file would be no change
-    setState(next)
+    if (next.problem && input) input.value = "" // or choosing the corrected file would be no change
+    setState({ ...next, chosen, encodings })
   }
+  const choose = ({ target }) => read([...target.files], new Map(), target)
+  const menu = ([file, encoding]) => html`<${EncodingMenu} ...${{ file, encoding }}
+    declare=${one => read(chosen, new Map(encodings).set(file, one))} />`
   if (total) return html`<div class="import"><${Progress} ...${{ files, choices, total, close }} /></div>`
   return html`<div class="import"><${Field} type="file" multiple accept=".ics,.ical,.csv,.tsv,.txt" onChange=${choose}
       label=${say("importFiles")} hint=${!files && say("importHint")} />
-    <${Failure} problem=${problem} />${isReading && html`<${Waiting} />`}
+    <${Failure} problem=${problem} />${[...encodings ?? []].map(menu)}${isReading && html`<${Waiting} />`}
     ${files?.length > 0 && html`<${Preview} key=${turn.current} chosen=${files} close=${close}
       start=${setState} />`}</div>`
 }

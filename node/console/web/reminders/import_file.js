@@ -7,39 +7,41 @@ const MIB_MAX = 5
 export const NAME_MAX = 100
 const CALENDAR = /^\s*BEGIN:V(?:CALENDAR|TODO)\b/i
 
-function decodeAs(encoding, bytes) {
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch {
-    return null
-  }
+/** What a user may declare. A byte order mark overrules it. */
+export const ENCODINGS = ["Windows-1252", "Windows-1250", "Windows-1251", "Windows-1253", "Windows-1254",
+  "Windows-1255", "Windows-1256", "Windows-1257", "Windows-1258", "Windows-874", "ISO-8859-2", "ISO-8859-15",
+  "Macintosh", "Shift_JIS", "GB18030", "Big5", "EUC-KR", "UTF-16LE", "UTF-16BE"]
+
+const byteString = bytes => Array.from(bytes, byte => String.fromCharCode(byte)).join("")
+
+/** Some programs fold a calendar's line within a character (RFC 5545, 3.1). Other folds stay, for the line numbers. */
+async function unfolded(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer())
+  if (!/^\W*BEGIN:V/i.test(byteString(bytes.subarray(0, 100)))) return file
+  const joined = byteString(bytes).replace(/([\x80-\xff])(?:\r?\n[ \t])+/g, "$1")
+  return new Blob([Uint8Array.from(joined, one => one.charCodeAt(0))])
 }
 
-/** Some programs fold a calendar's line within a character (RFC 5545, 3.1). */
-function unfolded(bytes) {
-  const text = Array.from(bytes, byte => String.fromCharCode(byte)).join("")
-  return Uint8Array.from(text.replace(/\r?\n[ \t]/g, ""), one => one.charCodeAt(0))
-}
-
-function decode(bytes) {
-  const utf16 = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2)]
-  const text = decodeAs(utf16 ?? "utf-8", bytes)
-  if (text !== null || utf16) return { text }
-  const legacy = decodeAs("windows-1252", bytes), joined = CALENDAR.test(legacy) && decodeAs("utf-8", unfolded(bytes))
-  return joined ? { text: joined } : { text: legacy, isLegacy: true }
-}
+const readAsText = (blob, encoding) => new Promise((resolve, reject) => {
+  const reader = new FileReader()
+  reader.onload = () => resolve(reader.result)
+  reader.onerror = () => reject(reader.error)
+  reader.readAsText(blob, encoding)
+})
 
 /** {name: for its list, count: of tasks, reminders: [{body, remarks}], remarks: on the whole file}.
- * Throws an Error that names the cause if the file is unreadable or past a limit. */
-export async function readFile(file) {
+ * Throws an Error that names the cause if the file is unreadable or past a limit. It has `needsEncoding` if the bytes
+ * do not fit the encoding, which is never guessed. */
+export async function readFile(file, encoding = "UTF-8") {
   if (file.size > MIB_MAX * 2 ** 20) throw new Error(say("importTooLarge", { n: MIB_MAX }))
-  const { text, isLegacy } = decode(new Uint8Array(await file.arrayBuffer()))
-  if (text?.startsWith("PK\x03\x04")) throw new Error(say("importArchive"))
-  if (text === null || text.includes("\0")) throw new Error(say("importNotText"))
+  const text = await readAsText(await unfolded(file), encoding)
+  if (text.startsWith("PK\x03\x04")) throw new Error(say("importArchive"))
+  if (text.includes("\0") || text.includes("\ufffd")) {
+    throw Object.assign(new Error(say("importNotText", { encoding })), { needsEncoding: true })
+  }
   if (!text.trim()) throw new Error(say("importEmpty"))
   const { read } = await (CALENDAR.test(text) ? import("./import_ical.js") : import("./import_todoist.js"))
   const found = read(text.replace(/\r{0,2}\n|\r/g, "\n"), new Date(file.lastModified))
   const name = oneLine(found.name ?? "") || oneLine(file.name.replace(/(?: \[\w{8,}\])?\.\w+$/, ""))
-  if (isLegacy) found.remarks.unshift(say("importLegacyText"))
   return { ...found, name: [...name].slice(0, NAME_MAX).join("") }
 }

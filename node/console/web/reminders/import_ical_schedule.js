@@ -48,6 +48,15 @@ function wallAt(anchor, time) {
   return closer(closer(time.at))
 }
 
+/** A series takes its time of day from its first instant. If a clock change skips that time, 02:30 has become 03:30,
+ * so the rule must name it. */
+function withSkippedTime(rule, { isDay, zone }, wall) {
+  if (isDay || zone.remark === "importConvertedZone" || /HOURLY|BYHOUR/.test(rule)) return rule
+  if (wallTimeIn(zone.name, zone.instantOf(wall)) === wall) return rule
+  const clock = new Date(wall), minute = rule.includes("BYMINUTE") ? "" : ";BYMINUTE=" + clock.getUTCMinutes()
+  return `${rule.replace(/;+$/, "")};BYHOUR=${clock.getUTCHours()}${minute}`
+}
+
 /** {due_at, recurrence} from the first open occurrence on, or null if none is left. Throws if a part is invalid.
  * exclusions: properties with one time each. */
 function seriesOf(rule, anchor, due, exclusions, timeOf) {
@@ -63,7 +72,7 @@ function seriesOf(rule, anchor, due, exclusions, timeOf) {
   const [, count] = /COUNT=(\d+)/.exec(rule) ?? [], [, end] = /UNTIL=([^;]*)/.exec(rule) ?? []
   const until = end && read({ value: end })
   if (!first || first.skipped > 0 && (first.skipped >= count || first.wall > until?.wall)) return null
-  const rest = rule.replace(/COUNT=\d+/, "COUNT=" + (count - first.skipped))
+  const rest = withSkippedTime(rule, due, shifted(first.wall)).replace(/COUNT=\d+/, "COUNT=" + (count - first.skipped))
     .replace(/UNTIL=[^;]+/, () => "UNTIL=" + write(until))
   const later = [...new Set(excluded.filter(one => one.wall > first.wall).map(one => "EXDATE:" + write(one)))]
   return { due_at: dueAt(due, shifted(first.wall)),
