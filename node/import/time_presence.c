@@ -8,6 +8,7 @@
 #define DIGITS "0123456789"
 
 enum { EPOCH_YEAR = 1970, YEAR_DIGITS = 4, DATE_PARTS = 3 };
+enum { SPREADSHEET_DAY_1971 = 25934 }; /* as a Unix time, a lower number is in 1970 too */
 
 static enum time_presence by_year(const char *digits)
 {
@@ -92,6 +93,24 @@ static bool is_number(const char *text)
     return lead > 0 && *at == 0;
 }
 
+/* 1 is a flag, which some applications keep in such a column. */
+static enum time_presence by_number(const char *text)
+{
+    long whole = 0;
+    if (strpbrk(text, "Ee") != NULL) {
+        return strtod(text, NULL) > 0 ? TIME_PRESENT : TIME_ABSENT;
+    }
+    bool is_grouped = strspn(text, DIGITS) <= 3;
+    for (const char *at = text; *at != 0 && whole < SPREADSHEET_DAY_1971; at++) {
+        if (*at >= '0' && *at <= '9') {
+            whole = whole * 10 + (*at - '0');
+        } else if (at == text || !is_grouped || strspn(at + 1, DIGITS) != 3) {
+            break; /* a sign or a fraction */
+        }
+    }
+    return whole == 1 || whole >= SPREADSHEET_DAY_1971 ? TIME_PRESENT : TIME_ABSENT;
+}
+
 enum time_presence time_presence_of(const char *text)
 {
     if (!is_number(text) || is_compact_date(strspn(text, DIGITS))) {
@@ -100,5 +119,5 @@ enum time_presence time_presence_of(const char *text)
     if (strcmp(text, "-1") == 0) { /* "never" in some programs, and "true" in others */
         return TIME_UNREADABLE;
     }
-    return text[0] == '-' || strpbrk(text, "123456789") == NULL ? TIME_ABSENT : TIME_PRESENT;
+    return by_number(text);
 }
