@@ -97,7 +97,7 @@ static void test_a_majority_must_be_faster(void **state)
 {
     static const struct health_peer not_faster[] = {
         {.is_heard = true, .report.sync_us = SLOW_US / 8 + 1},
-        {.is_heard = true}, /* release 0.3.0 */
+        {.is_heard = true}, /* it has not synced yet */
         {.is_heard = true, .report = {.state = HEALTH_UNHEALTHY, .sync_us = FAST_US}},
         {.report.sync_us = FAST_US}};
     (void)state;

@@ -30,7 +30,7 @@ static const struct field peer_fields[] = {FIELD_BOOL(4, peer_status, draining, 
                                            FIELDS_END};
 
 struct fake_peer {
-    bool is_older, is_silent, is_unlinked;
+    bool is_silent, is_unlinked;
     struct peer_status status;
 };
 
@@ -165,7 +165,7 @@ static void receive_status(uint64_t replica)
     struct link_hello from = {0};
     struct buf body = {0};
     memcpy(from.node.b + 8, &replica, sizeof replica);
-    peer->status.set.has = field_bit(peer->is_older ? 2 : ARRAY_LEN(peer_fields) - 1) - 1;
+    peer->status.set.has = field_bit(ARRAY_LEN(peer_fields) - 1) - 1;
     peer->status.applied = bytes_of(applied, sizeof applied);
     field_pack(&body, peer_fields, &peer->status);
     statuses_on_status(&world.workers[0], &from, buf_bytes(&body));
@@ -402,21 +402,6 @@ static void test_a_node_replicates_until_it_hangs_for_four_seconds(void **state)
 
 /* ---- its peers ---- */
 
-static void test_no_node_is_excluded_while_any_member_is_older(void **state)
-{
-    (void)state;
-    for (uint64_t older = 2; older <= 4; older++) { /* replica 4 shares no data partition */
-        start();
-        world.holders[0] = voters(SELF, 4);
-        world.peers[older].is_older = world.peers[REPLICAS].is_older = true; /* the last one is no member */
-        world.log.err = ERR_IO;
-        assert_int_equal(run(10000), HEALTH_DEGRADED);
-        assert_false(world.node.is_excluded || world.node.has_successor);
-        world.peers[older].is_older = false;
-        assert_int_equal(run(0), HEALTH_UNHEALTHY);
-    }
-}
-
 static void test_a_fault_that_peers_report_too_excludes_no_node(void **state)
 {
     (void)state;
@@ -510,7 +495,6 @@ int main(void)
         cmocka_unit_test(test_neither_a_pause_nor_a_shutdown_is_a_stall),
         cmocka_unit_test(test_recovery_waits_for_the_backlog_of_local_partitions),
         cmocka_unit_test(test_a_node_replicates_until_it_hangs_for_four_seconds),
-        cmocka_unit_test(test_no_node_is_excluded_while_any_member_is_older),
         cmocka_unit_test(test_a_fault_that_peers_report_too_excludes_no_node),
         cmocka_unit_test(test_only_voters_of_the_same_data_are_compared),
         cmocka_unit_test(test_a_draining_or_silent_peer_is_no_successor),

@@ -1,4 +1,5 @@
 /* The messages of nodes about third ones, and which of them a node believes. */
+#include "actors/window.h"
 #include "node/core/identity.h"
 #include "node/membership/peer_addresses.h"
 
@@ -22,7 +23,8 @@ static const struct field fields[] = {FIELD_INT(1, about, about, 0, INT64_MAX, 0
                                       FIELD_INT(2, about, replica, 0, INT64_MAX, 0), FIELD_BLOB(3, about, address, 0),
                                       FIELDS_END};
 
-static const struct link_hello other = {.node = {{[15] = 9}}, .cluster = {{1}}, .version = 3, .software = "0.3.0"};
+static const struct link_hello other = {
+    .node = {{[15] = 9}}, .cluster = {{1}}, .version = WINDOW_VERSION, .software = "1.2.3"};
 
 static struct node *node_new(void)
 {
@@ -89,15 +91,17 @@ static void test_who_is_reached_round_a_broken_link_is_known(void **state)
 {
     (void)state;
     struct node *node = node_new();
-    struct link_hello stranger = other;
+    struct link_hello stranger = other, too_old = other;
     struct id id;
     char release[PEER_RELEASE_BYTES];
     stranger.cluster.b[0]++;
     assert_false(peers_meet_round(node->peers, &stranger));
+    too_old.version--;
+    assert_false(peers_meet_round(node->peers, &too_old));
     assert_int_equal(peers_version(node->peers, replica_of(other.node), &id, release), 0);
     assert_true(peers_meet_round(node->peers, &other));
-    assert_int_equal(peers_version(node->peers, replica_of(other.node), &id, release), 3);
-    assert_string_equal(release, "0.3.0");
+    assert_int_equal(peers_version(node->peers, replica_of(other.node), &id, release), WINDOW_VERSION);
+    assert_string_equal(release, "1.2.3");
     node_free(node);
 }
 
