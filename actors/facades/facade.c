@@ -101,7 +101,7 @@ static bool want_reminder(void *ctx, const struct page_row *row, struct bytes *o
     struct reminder r = {0};
     bool is_shown = false;
     enum err err = reminder_load(row->rows, row->id, &r, out_packed);
-    *out_err = err == OK ? reminder_is_in_lists(&collector->authors, &r, &is_shown) : err;
+    *out_err = err == OK ? reminder_is_in_lists(&collector->authors, row->rows, &r, &is_shown) : err;
     *out_packed = BYTES_NONE;
     if (is_shown) {
         collector->ids->list[collector->ids->len++] = row->id;

@@ -208,7 +208,7 @@ static void react(struct model *model)
                           .off = some(model, 2) == 0};
     enum err err = run(model, MESSAGES_DO_REACT, person(message->wall), caller, &in);
     assert_int_equal(err, shows(message, caller) ? OK : ERR_NOT_FOUND);
-    if (err == OK) {
+    if (err == OK && (in.off || !model->blocks[message->wall][caller])) {
         message->reacted[caller][sign] = !in.off;
     }
 }
@@ -322,13 +322,13 @@ static bool tells(const struct m_message *message, int who)
 
 static bool is_in(const struct model *model, const struct m_message *message, enum list list, int wall, int who)
 {
-    return shows(message, who) && !model->blocks[who][message->wall] &&
+    return shows(message, who) && !model->blocks[who][message->wall] && !model->blocks[message->wall][who] &&
            (list == PUBLIC  ? !message->hidden
             : list == INBOX ? tells(message, who)
                             : message->wall == wall && (list == WALL || message->pinned));
 }
 
-/* Not those of users whom the reader blocks. */
+/* Not those of users whom the reader blocks, except on the reader's own wall. */
 static unsigned count_reactions(const struct m_message *message, const bool *blocks)
 {
     unsigned count = 0;
@@ -441,7 +441,7 @@ static void look(struct model *model)
     struct bytes rest = buf_bytes(&reply.body), item;
     for (size_t i = 0; i < len && i < LIMIT; i++) {
         assert_true(field_objects_next(&rest, &item));
-        compare(wanted[i], model->blocks[who], item);
+        compare(wanted[i], wanted[i]->wall == who ? (bool[PEOPLE]){0} : model->blocks[who], item);
     }
     assert_int_equal(rest.len, 0);
     reply_close(&reply);

@@ -150,9 +150,15 @@ static bool blocks_author(const struct town *t, const struct said *said, int who
     return author != NONE && t->blocks[who][author];
 }
 
+static bool is_withheld(const struct town *t, const struct said *said, int who)
+{
+    int owner = person_of(t, said->channel);
+    return owner != NONE && t->blocks[owner][who];
+}
+
 static bool lists(struct town *t, const struct said *said, int who)
 {
-    return shows(t, said, who) && !blocks_author(t, said, who);
+    return shows(t, said, who) && !blocks_author(t, said, who) && !is_withheld(t, said, who);
 }
 
 /* Nobody but him learns of what he does there. */
@@ -668,7 +674,7 @@ static void look_at_talks(struct town *t, struct query_context *ctx, int who)
 static void look_at_one(struct town *t, struct query_context *ctx, int who)
 {
     const struct said *said = some_said(t);
-    bool there = shows(t, said, who);
+    bool there = shows(t, said, who) && !is_withheld(t, said, who);
     struct id astray = some_channel(t);
     struct message_in in = {.id = id_is_none(astray) || !chance(&t->model, 5) ? said->channel : astray,
                             .message = said->id};
@@ -798,7 +804,8 @@ static size_t find_told(struct town *t, const struct listener *listener, int who
     for (size_t i = 0; i < t->len; i++) {
         const struct said *said = &t->said[i];
         bool new = is_behind(said->id, listener->at), changed = is_behind(said->change, listener->at);
-        if ((!new && !changed) || !listens(listener, said->channel) || !reaches(t, said, who)) {
+        if ((!new && !changed) || !listens(listener, said->channel) || !reaches(t, said, who) ||
+            is_withheld(t, said, who)) {
             continue;
         }
         bool there = lists(t, said, who);

@@ -118,7 +118,8 @@ static bool is_owner_hidden(struct filter *filter, const struct reminder *r)
 {
     bool is_shown = true;
     if (filter->authors.ctx != NULL && filter->err == OK) {
-        filter->err = reminder_is_in_lists(&filter->authors, r, &is_shown);
+        struct rows *rows = filter->ctx->rows(filter->ctx, id_partition(r->id));
+        filter->err = reminder_is_in_lists(&filter->authors, rows, r, &is_shown);
     }
     return !is_shown;
 }

@@ -76,11 +76,9 @@ enum reminder_role reminder_role_to_delete(const struct reminder *r, const struc
 }
 
 /* A reminder is in its owner's partition, so these two read no other one. */
-enum err reminder_is_in_lists(struct author_filter *authors, const struct reminder *r, bool *out)
+enum err reminder_is_in_lists(struct author_filter *authors, struct rows *rows, const struct reminder *r, bool *out)
 {
-    struct query_context *ctx = authors->ctx;
-    struct rows *rows = ctx->rows(ctx, id_partition(r->id));
-    enum reminder_role role = reminder_role(rows, r, ctx->caller.account);
+    enum reminder_role role = reminder_role(rows, r, authors->ctx->caller.account);
     *out = role != REMINDER_STRANGER;
     return role == REMINDER_READER ? reader_sees(authors, rows, r->owner, out) : OK;
 }

@@ -26,7 +26,8 @@ enum err reminder_require_edit(struct rows *rows, const struct reminder *r, cons
 bool reminder_reaches_author(struct rows *rows, const struct reminder *r);
 enum reminder_role reminder_role_to_delete(const struct reminder *r, const struct reminder_id *in);
 /* Whether a list shows it. A reader whose only role comes from its being public must see its owner. */
-enum err reminder_is_in_lists(struct author_filter *authors, const struct reminder *r, bool *out) MUST_USE;
+enum err reminder_is_in_lists(struct author_filter *authors, struct rows *rows, const struct reminder *r,
+                              bool *out) MUST_USE;
 /* The same for a read by its id, which asks only author_withholds. Errors: ERR_NOT_FOUND. */
 enum err reminder_require_read(struct query_context *ctx, const struct reminder *r) MUST_USE;
 /* Whether the query's caller may see it. Replaces *packed if they may see only a part. */

@@ -95,6 +95,24 @@ def test_blocks_travel_as_ids_and_cost_a_second_page_at_most(gateway, crowd, ada
         assert cost.rows <= rows + SLACK and cost.round_trips == 2, path
 
 
+def test_hidden_authors_cost_no_round_trip_each(gateway, crowd, ada):
+    star = User(gateway.storage)
+    Community(star, ada, *crowd)
+    for number, user in enumerate(crowd):
+        user.call(204, "PUT", f"/users/{star.name}/follow")
+        user.call(201, "POST", "/reminders", {"title": "public", "public": True})
+        if number % 10 != 0:
+            user.call(204, "PUT", f"/users/{ada.name}/block")
+    settle(gateway)
+    seen = CROWD // 10
+    for path, items, round_trips in ((f"/users/{star.name}/followers?limit={CROWD}", seen, 4),
+                                     (f"/users/{star.name}/followers?limit=1", 0, 4),
+                                     ("/reminders?scope=public", seen, 1), (f"/timeline/public?limit={seen}", seen, 1),
+                                     (f"/users/{crowd[1].name}/posts", 0, 2)):
+        assert page_cost(gateway, ada, path, items).round_trips <= round_trips, path
+    assert measure_read(gateway, lambda: gateway.client(ada.client.token).get("/v1/people?q=user"))[1].round_trips <= 3
+
+
 def test_wide_topics_cost_one_item_for_each_shard_on_the_page(gateway, ada):
     for i in range(12):
         ada.call(201, "PUT", f"/topics/wide{i}", {"partitions": PARTITIONS})

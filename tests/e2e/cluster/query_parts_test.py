@@ -20,6 +20,7 @@ PASSWORD = "correct horse"
 VIEW = 64
 SLACK = 2 * PARTITIONS + 8  # rows that are no items: positions, and the caller's blocks and follows
 
+SPARE_SUGGESTIONS = 10
 LISTS = ["unread?", "inbox?", "direct?", "direct?sort=last_message", "timeline?", "timeline/public?", "people?q=u",
          "spaces?", "spaces/discover?q=rose", "topics?prefix=narrow", "users/me/export?",
          *("search?q=" + quote(q) for q in ("rose", "rose in:only3", "in:out", "from:user2")),
@@ -153,12 +154,13 @@ def test_lists_of_administrators(gateway, readers, path):
 @pytest.mark.parametrize("path", LISTS + NEW)
 def test_only_matches_are_sent_in_one_message(gateway, readers, path):
     matches = len(items(gateway.storage, readers[0], path))
-    if path.startswith("people"):
-        matches *= 3  # each is known from two communities and a conversation
     for limit in (1, 20):
         _, rows, messages = cost(gateway, readers[0], f"{path}&limit={limit}")
-        assert rows <= min(matches, limit * PARTITIONS) + SLACK
-        assert messages <= (2 if path in ("timeline?", "search?q=in%3Aout") else 1)
+        most = min(matches, limit * PARTITIONS)
+        if path.startswith("people"):  # each is known from two communities and a conversation, and has an account
+            most = min(3 * matches, (limit + SPARE_SUGGESTIONS) * PARTITIONS) + min(matches, limit)
+        assert rows <= most + SLACK
+        assert messages <= (2 if path in ("timeline?", "search?q=in%3Aout", "people?q=u") else 1)
 
 
 def test_many_unread_messages_cost_one_item_for_each_channel(gateway):

@@ -155,3 +155,25 @@ def test_today_ends_at_midnight(page, ada):
         document.dispatchEvent(new Event("visibilitychange"))
     }""", 86400000)
     page.has(".day", "yesterday")
+
+
+def test_everyones_posts_follow_a_block_also_after_the_cookie_has_expired(node, browser, page, ada):
+    bob, eve = User(node, "bob"), User(node, "eve")
+    ada.call("PUT", f"/users/{eve.name}/block")
+    post = f"/channels/{bob.id}/messages/{bob.write(bob.id, 'welcome post')}"
+    ada.call("PUT", post + "/reactions/mine")
+    eve.call("PUT", post + "/reactions/insult")
+    eve.write(eve.id, "unwanted post")
+    for has_expired in False, True:
+        page.go("me")
+        page.lacks(".posts")
+        if has_expired:
+            cookies = page.call("Network.getCookies", urls=[f"http://127.0.0.1:{node.port}/v1/"])["cookies"]
+            session, = (one for one in cookies if one["name"] == "belfry_session")
+            page.call("Network.deleteCookies", **{key: session[key] for key in ("name", "domain", "path")})
+            page.js("id => { document.cookie = `belfry_until=1.${id}; Path=/` }", ada.id)
+        page.go("home/*")
+        page.has(".posts", "welcome post")
+        assert not [text for text in page.texts(".posts > li") if "unwanted post" in text or "insult" in text]
+        page.has(".posts .reactions [aria-pressed=true]", "mine")
+    browser.errors[:] = [error for error in browser.errors if "401" not in error]  # of reads that were under way

@@ -19,9 +19,21 @@ from explorer.session import Session
 from explorer.viewers import credentials, exceptions, reading
 from explorer.viewers.reading import OpenStream, name_of
 from explorer.viewers.scene import LATE, MESSAGE, NAME, OWN_REACTION, POST, PROFILE, SECRET, ViewedScene
+from harness.hooks import HookError
 
 Seen = dict[str, set[str]]  # the kinds of markers, by the name of a read
 ALL_OF_AUTHOR = None
+
+
+class ReleaseLab(GatedLab):
+    def settle(self) -> None:
+        """A release has no test hooks, so its background work gets some time instead."""
+        try:
+            super().settle()
+        except HookError as error:
+            if "has no test hooks" not in str(error):
+                raise
+            time.sleep(1)
 
 
 class Change(NamedTuple):
@@ -152,7 +164,7 @@ def check_change(session: Session, lab: GatedLab, cause: str) -> None:
 
 
 def run(job: Job, outcome: Outcome) -> None:
-    lab, rng = GatedLab(job), random.Random(job.seed)
+    lab, rng = ReleaseLab(job), random.Random(job.seed)
     lab.start()
     lab.wait_sharded()
     lab.settle()
