@@ -546,7 +546,7 @@ static const struct command commands[] = {
      "backups prune /mnt/backups 2 --key-file key",
      "DIR may be s3://BUCKET/PREFIX. Manual backups stay, and so does one with writes that the newest lacks.\n"
      "  To delete all chains of an earlier cluster, keep 0, with --cluster and --accept-loss.\n"
-     "  To delete the history of a cloned or rolled-back machine, name it with --chain in place of --cluster.",
+     "  To delete only what a clone has added, or a rollback or restore has undone, name that with --chain.",
      WITH(KEY_FILE) | WITH(CLUSTER) | WITH(CHAIN) | WITH(ACCEPT_LOSS) | STORED, operator_backups_prune},
 
     {"backup", "FILE", "back up --data DIR; its node may be running", "backup today.backup --key-file key",

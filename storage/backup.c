@@ -34,6 +34,9 @@ enum {
     PARTITIONS_MAX = 4096,
     VALUE_MAX = 64 << 20
 };
+/* A backup has no use for the system partition's installed_index, and earlier releases ignore it. With this bit, it
+ * carries the manifest's record_index. */
+#define RECORD_INDEX_FLAG (1ULL << 62)
 static const char magic[] = "BLFRYBK3";
 static const char partial_magic[] = "BLFRYBP1";
 static const char increment_magic[] = "BLFRYBI1";
@@ -186,7 +189,11 @@ static void add_manifest(struct writer *writer, const struct backup_manifest *ma
     add(writer, &manifest->secrets, sizeof manifest->secrets);
     for (unsigned p = 0; p < partitions; p++) {
         struct buf metadata = {0};
-        partition_metadata_pack(&metadata, &manifest->books[p]);
+        struct state_partition book = manifest->books[p];
+        if (p == 0 && manifest->record_index != 0) {
+            book.installed_index = RECORD_INDEX_FLAG | manifest->record_index;
+        }
+        partition_metadata_pack(&metadata, &book);
         uint16_t length = (uint16_t)metadata.len;
         add(writer, &length, sizeof length);
         add(writer, metadata.ptr, metadata.len);
@@ -559,6 +566,10 @@ static enum err read_manifest(struct reader *reader, struct backup_manifest *out
         if (partition_metadata_unpack(bytes_of(metadata, length), &out->books[p]) != OK) {
             return damaged(reader, "its manifest is corrupt");
         }
+    }
+    if (out->books[0].installed_index / RECORD_INDEX_FLAG == 1) {
+        out->record_index = out->books[0].installed_index % RECORD_INDEX_FLAG;
+        out->books[0].installed_index = 0;
     }
     return reader->magic == increment_magic ? read_link(reader, &out->link) : OK;
 }

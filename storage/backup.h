@@ -32,8 +32,7 @@ struct backup_link {
     uint64_t version;                   /* the base's command version */
     int64_t interval_ms;                /* between its writer's cuts */
     int64_t idle_from_ms;               /* the cut of an earlier increment, perhaps of another chain; 0: unknown */
-    int64_t idle_until_ms;              /* the last time at which that one still had every write; without
-                                           one, when this increment's timeline began, or 0 */
+    int64_t idle_until_ms;              /* the last time at which that one still had every write */
     char release[BACKUP_RELEASE_BYTES]; /* that began the chain */
     char doubt[BACKUP_DOUBT_BYTES];     /* why this may be no consistent cut; empty: it is one */
 };
@@ -61,6 +60,7 @@ struct backup_manifest {
     struct id cluster, node;
     int64_t created_ms;            /* of an increment: its cut, so it has no later write */
     int64_t complete_ms;           /* all that was acknowledged by then is in it; 0: not known */
+    uint64_t record_index;         /* the log entry that records it (node/backup/backup_ledger.h); 0: none does */
     unsigned partitions;           /* the system's included */
     struct secrets secrets;        /* that open what is sealed in the rows, as far as they were known */
     struct state_partition *books; /* a partition: applied index, set hash, counts; malloc'd */

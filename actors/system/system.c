@@ -5,6 +5,7 @@
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/sealed_field.h"
 #include "actors/system/api_keys.h"
+#include "actors/system/backup_records.h"
 #include "actors/system/depart.h"
 #include "actors/system/layout.h"
 #include "actors/system/members.h"
@@ -360,6 +361,7 @@ static const struct table tables[] = {
     {TABLE_RETIRED, "retired_nodes", true, .bound = "one for each node that has left"},
     {TABLE_DATES, "dates", false, .bound = "one row, and one for each restore"},
     {TABLE_VERSION, "cluster_version", false, .bound = "only the cluster writes it"},
+    {TABLE_BACKUP_RECORD, "backup_records", false, .bound = "BACKUP_RECORDS_MAX, and one for each restore"},
     {TABLE_RUNS, "runs", false, .bound = "only the cluster writes it"},
     {TABLE_LAYOUT, "layout", false, .bound = "only the cluster writes it"},
     {TABLE_API_KEY, "api_keys", true, .bound = "LIMIT_API_KEYS of an account", .parent = {KEY_PARENT(ACCOUNT, 0)}},
@@ -382,6 +384,8 @@ static const struct op ops[] = {
      .steps = remove_node_steps, .scope = NEEDS_SESSION},
     {SYSTEM_RUN, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "run", .in = run_fields, .in_size = sizeof(struct run_in),
      .reduce = system_run_reduce},
+    {SYSTEM_RECORD_BACKUP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "record_backup", .in = backup_record_fields,
+     .in_size = sizeof(struct backup_record), .reduce = backup_record_reduce, .since = BACKUP_LEDGER_SINCE},
     {SYSTEM_SKIP, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "skip", .in = skipped_entry_fields,
      .in_size = sizeof(struct skipped_entry), .reduce = system_skip_reduce, .since = SKIP_SINCE},
     {SYSTEM_UNBLOCK, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "unblock", .in = skipped_entry_fields,

@@ -12,6 +12,7 @@
 #include "node/backup/archive_inner.h"
 #include "node/backup/backup_coverage.h"
 #include "node/backup/backup_files.h"
+#include "node/backup/backup_ledger.h"
 #include "node/backup/backup_list.h"
 #include "node/backup/backup_output.h"
 #include "node/backup/backup_watchdog.h"
@@ -405,6 +406,30 @@ static enum err check_partial_name(const char *path, char *why)
     return ERR_CONFLICT;
 }
 
+/* A node that is stopped or has no quorum cannot record its backup. */
+static enum err record(struct backup_job *job, const char *path)
+{
+    struct backup_manifest *manifest = &job->manifest;
+    struct state_partition system;
+    struct backup_client client;
+    const char *slash = strrchr(path, '/');
+    if (job->behind_ms < 0 || job->behind_ms > LATE_MS) {
+        return OK;
+    }
+    if (manifest->snapshot != NULL) {
+        TRY(state_reader_partition(manifest->snapshot, 0, &system));
+    } else {
+        system = manifest->books[0];
+    }
+    const struct backup_record made = {.created_ms = manifest->created_ms,
+                                       .system_hash = (int64_t)system.set_hash,
+                                       .named_ms = backup_name_parse(slash != NULL ? slash + 1 : path).made_ms};
+    backup_client_init(&client, job->node->transport, job->node->data);
+    manifest->record_index = backup_ledger_record(&client, job->options.replica, made);
+    backup_client_close(&client);
+    return OK;
+}
+
 static enum err make(struct backup_job *job, const struct backup_where *where, struct backup_output *output,
                      const struct secrets *keys, char *why)
 {
@@ -421,6 +446,7 @@ static enum err make(struct backup_job *job, const struct backup_where *where, s
                                             backup_is_remote(where->path) ? &interrupted : NULL);
     }
     TRY(job->manifest.is_partial ? check_partial_name(where->path, why) : OK);
+    TRY(record(job, where->path));
     job->manifest.complete_ms = job->behind_ms < 0 ? 0 : now_ms - job->behind_ms;
     (void)snprintf(why, BACKUP_WHY_BYTES,
                    "the node's secret file cannot be read: encrypted data could not be restored");

@@ -1,4 +1,4 @@
-/* Deletes a timeline, or one branch of a forked chain. */
+/* Deletes the points that only one history has. */
 #include "node/backup/backup_branch_prune.h"
 
 #include <stdlib.h>
@@ -12,20 +12,6 @@ static enum err refuse(const char *name, char *why)
                    "'%.150s' names no history that has another one beside it: belfry backups list shows the names",
                    name);
     return ERR_NOT_FOUND;
-}
-
-/* Returns the first increment after the nearest fork before this one; NULL: there is none. */
-static const struct increment *find_root(const struct increment_list *list, const struct increment *increment)
-{
-    while (increment->parent != NULL && increment->parent->children == 1) {
-        increment = increment->parent;
-    }
-    for (size_t i = 0; i < list->len; i++) {
-        if (&list->items[i] != increment && list->items[i].parent_id == increment->parent_id) {
-            return increment;
-        }
-    }
-    return NULL;
 }
 
 /* The record goes first, since it may name the branch's end; then the increments from the last one back. */
@@ -61,53 +47,75 @@ static enum err delete_fork(struct backup_place *place, const struct increment_l
     return err;
 }
 
-static enum err delete_timeline(struct backup_history *history, const struct history_chain *named, const char *name,
-                                char *why)
+static struct branch_tip *find_named(struct backup_branches *branches, const char *base, uint64_t increment)
 {
-    size_t others = 0, deleted = 0;
-    TRY(backup_branches_identify(history, why));
-    for (size_t i = 0; i < history->len; i++) {
-        others += history->chains[i].first.id != 0 && history->chains[i].first.timeline != named->first.timeline;
+    for (struct branch_tip *tip = branches->tips; tip < branches->tips + branches->len; tip++) {
+        const struct increment *at = tip->point.increment;
+        while (at != NULL && at->id != increment) {
+            at = at->parent;
+        }
+        if (strcmp(tip->point.chain->base->name, base) == 0 && (increment != 0 ? at != NULL : !tip->is_fork)) {
+            return tip;
+        }
     }
-    if (named->first.id != 0 && others == 0) {
-        return refuse(name, why);
-    }
-    for (const struct history_chain *chain = history->chains; chain < history->chains + history->len; chain++) {
-        if (chain == named ||
-            (named->first.id != 0 && chain->first.id != 0 && chain->first.timeline == named->first.timeline)) {
-            TRY(backup_place_remove(history->place, chain->base->name, why));
+    return NULL;
+}
+
+static enum err delete_parts(const struct backup_branches *branches, const struct branch_part *parts, char *why)
+{
+    const struct history_chain *last = NULL;
+    size_t deleted = 0;
+    for (size_t i = 0; i < branches->len; i++) {
+        struct backup_place *place = branches->tips[i].history->place;
+        const struct history_chain *chain = branches->tips[i].point.chain;
+        if (!parts[i].exists || chain == last) {
+            continue;
+        }
+        if (parts[i].first != NULL) {
+            TRY(delete_fork(place, &chain->list, parts[i].first, why));
+        } else if (chain->base->label.is_manual) {
+            (void)printf("kept the manual backup %s of that history: move or delete it yourself\n", chain->base->name);
+        } else {
+            TRY(backup_place_remove(place, chain->base->name, why));
+            last = chain;
             deleted++;
         }
     }
     (void)printf("deleted chains: %zu\n", deleted);
-    return backup_chain_prune(history->place, history->cluster, 0, why);
-}
-
-static enum err prune(struct backup_history *history, const char *base, uint64_t increment, const char *name, char *why)
-{
-    for (struct history_chain *chain = history->chains; chain < history->chains + history->len; chain++) {
-        if (strcmp(chain->base->name, base) != 0 || !backup_is_managed_by(chain->base, history->cluster)) {
-            continue;
-        }
-        if (increment == 0) {
-            return delete_timeline(history, chain, name, why);
-        }
-        TRY(backup_history_list(history, chain, why));
-        const struct increment *named = increment_list_find(&chain->list, increment);
-        const struct increment *root = named != NULL ? find_root(&chain->list, named) : NULL;
-        return root != NULL ? delete_fork(history->place, &chain->list, root, why) : refuse(name, why);
+    for (size_t i = 0; i < branches->histories_len && deleted > 0; i++) {
+        TRY(backup_chain_prune(branches->histories[i].place, branches->histories[i].cluster, 0, why));
     }
-    return refuse(name, why);
+    return OK;
 }
 
-enum err backup_branch_prune(struct backup_catalog *catalog, struct backup_place *place, const char *name,
-                             char *out_why)
+/* It decides on all chains first, since the comparisons read what it deletes. */
+static enum err prune(struct backup_branches *branches, struct branch_tip *named, const char *name, char *why)
 {
-    struct backup_history history;
+    struct branch_part *parts = mem_zalloc(branches->len * sizeof *parts);
+    enum err err = OK;
+    for (size_t i = 0; i < branches->len && err == OK; i++) {
+        err = backup_branches_find_part(branches, named, &branches->tips[i], &parts[i], why);
+    }
+    if (err == OK) {
+        err = parts[named - branches->tips].exists ? delete_parts(branches, parts, why) : refuse(name, why);
+    }
+    free(parts);
+    return err;
+}
+
+enum err backup_branch_prune(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
+                             const char *name, char *out_why)
+{
+    struct backup_branches branches;
     struct branch_name base = branch_name_of(name, 0);
     uint64_t increment = branch_name_split(&base);
-    backup_history_init(&history, catalog, place, NULL, backup_name_parse(base.text).cluster, NULL);
-    enum err err = prune(&history, base.text, increment, name, out_why);
-    backup_history_close(&history);
+    enum err err = backup_branches_list(&branches, catalog, place, keys, backup_name_parse(base.text).cluster,
+                                        &(struct backup_where){0}, out_why);
+    err = err == OK ? backup_branches_find_heads(&branches, out_why) : err;
+    if (err == OK) {
+        struct branch_tip *named = find_named(&branches, base.text, increment);
+        err = named != NULL ? prune(&branches, named, name, out_why) : refuse(name, out_why);
+    }
+    backup_branches_close(&branches);
     return err;
 }

@@ -4,9 +4,9 @@
 
 #include "node/backup/backup_catalog.h"
 
-/* `name` is what --chain takes. A base stands for all chains of its timeline, and BASE:ID for the increments of that
- * branch of a fork. It refuses to delete a cluster's only branch, and prints what it has deleted. */
-enum err backup_branch_prune(struct backup_catalog *catalog, struct backup_place *place, const char *name,
-                             char *out_why) MUST_USE;
+/* `name` is what --chain takes. Deletes the chains and increments that its history has and no other, so the points
+ * from before the fork stay. It refuses to delete the only history, and prints what it has deleted. */
+enum err backup_branch_prune(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
+                             const char *name, char *out_why) MUST_USE;
 
 #endif

@@ -1,19 +1,18 @@
-/* Tells the histories of one cluster id apart in a place. Restore, verify, the list, retention and the writer of
- * increments all decide by this file.
+/* Decides which history a backup is of. The schedule, the age metric, the alert, retention, restore, verify and the
+ * list all decide by this file.
  *
- * A cloned or rolled-back machine has its original's cluster id, and may write to the same place. Its indexes prove
- * nothing either: a busy clone is soon ahead in every partition. The invariant: one point descends from another only if
- * its log has the other's last entries. A writer that finds that it does not descend from a chain begins a new
- * *timeline* (backup_chain.h). Two writers may also extend one chain before either notices. Such a fork is a failover's
- * if one end descends from the other.
+ * A place holds several histories, or *branches*, after a machine was cloned or rolled back, or an earlier point was
+ * restored. Time does not show which of them has the users' writes. So the invariant: nothing passes over, counts or
+ * deletes a point unless its own history has all of that point, or the operator has named a history.
  *
- * So a *branch* is a timeline, or an end of a fork that diverges. Two branches *compete* if each was still written
- * after the other began, and then the operator chooses. Otherwise the later one has replaced the other, as after a
- * rollback. No node deletes another branch than its own. Calls block. */
+ * The records of backup_ledger.h decide that. Where they cannot, as for an earlier release's backups, two points are of
+ * different histories if their timelines differ (backup_chain.h), if each is ahead of the other although both had
+ * every write, or if the increments of one have another entry where the other ends. Calls block. */
 #ifndef BELFRY_BACKUP_BRANCHES_H
 #define BELFRY_BACKUP_BRANCHES_H
 
 #include "node/backup/backup_history.h"
+#include "node/backup/backup_ledger.h"
 
 /* Whether a log entry at the index of a partition's state is the one that led to that state. */
 bool branch_entry_leads_to(const struct backup_log_entry *entry, const struct state_partition *state);
@@ -27,31 +26,65 @@ struct branch_name branch_name_of(const char *base, uint64_t increment);
 /* Returns the increment's id, or 0, and leaves the name of the base. */
 uint64_t branch_name_split(struct branch_name *name);
 
-enum { BRANCHES_MAX = 32 };
-struct backup_branch {
-    struct history_chain *chain; /* that has its end */
-    const struct increment *end;
-    int64_t began_ms, until_ms; /* of its timeline; when it was last known to have every write */
-    int64_t forked_ms;          /* its first cut that no other branch of its timeline has; 0: there is no other */
+/* ---- as one history sees a place ---- */
+
+struct branch_viewer {
+    const struct backup_ledger *ledger;
+    bool has_timeline;    /* otherwise that of its newest chain counts, */
+    bool awaits_timeline; /* unless its writer of increments is about to report one */
+    uint32_t timeline;
 };
+/* Sets the `standing` of each entry. */
+enum err backup_branches_judge(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
+                               struct branch_viewer viewer, char *out_why) MUST_USE;
+/* The same without a node: for the history of the chain with this base. */
+enum err backup_branches_judge_from(struct backup_catalog *catalog, struct backup_place *place,
+                                    const struct secrets *keys, struct id cluster, const char *base,
+                                    char *out_why) MUST_USE;
+
+/* ---- all histories of a place ---- */
+
+/* The end of a chain. A chain has several if two histories have extended it. */
+struct branch_tip {
+    struct backup_history *history;
+    struct backup_point point;
+    bool is_fork; /* its chain has another tip */
+    bool is_head; /* the furthest point of a history */
+    /* For backup_branches.c only. */
+    bool is_read, has_timeline;
+    uint32_t timeline;
+    struct backup_ledger *ledger; /* of its base; NULL: not read yet */
+};
+
 struct backup_branches {
-    struct backup_branch list[BRANCHES_MAX];
-    size_t len;
+    struct backup_history *histories; /* one for each cluster */
+    size_t histories_len;
+    struct branch_tip *tips; /* from the youngest cluster's newest chain back */
+    size_t len, heads;
 };
 
-/* Sets the timeline of each chain. */
-enum err backup_branches_identify(struct backup_history *history, char *out_why) MUST_USE;
-/* Finds the branches that had begun by a time (0: all). The newest chain's comes first. */
-enum err backup_branches_find(struct backup_history *history, int64_t at_ms, struct backup_branches *out,
-                              char *out_why) MUST_USE;
-struct branch_name backup_branch_name(const struct backup_branch *branch);
-/* Finds the ends of one chain that diverge, or its only one. They have no period. */
-enum err backup_branches_of_chain(struct backup_history *history, struct history_chain *chain,
-                                  struct backup_branches *out, char *out_why) MUST_USE;
+/* Lists the tips of a cluster. Unless `where` names that cluster or a chain, it adds those of the cluster's lineage.
+ * With where->at_ms, only the increments up to that time count. Close the branches in any case. */
+enum err backup_branches_list(struct backup_branches *branches, struct backup_catalog *catalog,
+                              struct backup_place *place, const struct secrets *keys, struct id cluster,
+                              const struct backup_where *where, char *out_why) MUST_USE;
+/* Marks the head of each history. */
+enum err backup_branches_find_heads(struct backup_branches *branches, char *out_why) MUST_USE;
+void backup_branches_close(struct backup_branches *branches);
+struct branch_name backup_branch_name(const struct branch_tip *tip);
 
-/* Leaves one branch in the history: that of the increment, if that is not 0, or else the one to restore for the time
- * (0: the newest). It names the others on standard error. Errors: ERR_CONFLICT (branches compete), ERR_NOT_FOUND. */
-enum err backup_branches_choose(struct backup_history *history, int64_t at_ms, uint64_t increment,
-                                char *out_why) MUST_USE;
+/* The end of a tip's chain that only one history has. */
+struct branch_part {
+    bool exists;
+    const struct increment *first; /* NULL: it begins with the base */
+};
+/* After backup_branches_find_heads: finds what the history of `named` has of the tip, and no other history has. */
+enum err backup_branches_find_part(struct backup_branches *branches, struct branch_tip *named, struct branch_tip *tip,
+                                   struct branch_part *out, char *out_why) MUST_USE;
+
+/* Finds the cluster that a command means. Errors: ERR_CONFLICT (there are several histories, which standard error
+ * lists), and those of backup_catalog_choose_cluster. */
+enum err backup_branches_choose(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
+                                const struct backup_where *where, struct id *out, char *out_why) MUST_USE;
 
 #endif

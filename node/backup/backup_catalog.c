@@ -2,14 +2,10 @@
 #include "node/backup/backup_catalog.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "node/backup/backup_chain.h"
-#include "node/backup/chain_record.h"
 #include "node/base/when.h"
 #include "storage/backup.h"
-
-enum { LIVE_CHAINS = 2 }; /* a chain is extended until the next base is complete */
 
 void backup_cluster_text(struct id cluster, char out[BACKUP_CLUSTER_TEXT_BYTES])
 {
@@ -23,18 +19,22 @@ void backup_cluster_text(struct id cluster, char out[BACKUP_CLUSTER_TEXT_BYTES])
 
 /* ---- reading ---- */
 
-void backup_entry_inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys)
+enum err backup_entry_inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys,
+                              char *out_why)
 {
     struct backup_label *label = &entry->label;
     struct backup_manifest manifest;
-    char why[BACKUP_WHY_BYTES];
     if (entry->is_inspected || keys == NULL) {
-        return;
+        return OK;
     }
-    enum err err = backup_place_read_manifest(place, entry->name, keys, &manifest, why);
+    enum err err = backup_place_read_manifest(place, entry->name, keys, &manifest, out_why);
     entry->is_inspected = err == OK || err == ERR_CORRUPT;
     entry->created_ms = manifest.created_ms;
     entry->complete_ms = manifest.complete_ms;
+    if (err == OK) {
+        entry->system_hash = manifest.books[0].set_hash;
+        entry->record_index = manifest.record_index;
+    }
     if (err == OK && id_is_none(label->cluster)) {
         label->cluster = manifest.cluster;
         label->is_partial = manifest.is_partial;
@@ -44,15 +44,17 @@ void backup_entry_inspect(struct backup_entry *entry, struct backup_place *place
         label->made_ms = manifest.created_ms;
     }
     backup_manifest_close(&manifest);
+    return err == ERR_IO || err == ERR_SHUTTING_DOWN ? err : OK;
 }
 
 int64_t backup_entry_date_ms(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys,
                              int64_t now_ms)
 {
+    char why[BACKUP_WHY_BYTES];
     if (entry->label.made_ms <= now_ms + BACKUP_SKEW_MS) {
         return entry->label.made_ms;
     }
-    backup_entry_inspect(entry, place, keys);
+    (void)backup_entry_inspect(entry, place, keys, why);
     return entry->created_ms != 0 ? entry->created_ms : entry->label.made_ms;
 }
 
@@ -64,12 +66,13 @@ static int by_name(const void *a, const void *b)
 static void identify(struct backup_entry *entry, const struct backup_catalog *earlier, struct backup_place *place,
                      const struct secrets *keys)
 {
+    char why[BACKUP_WHY_BYTES];
     const struct backup_entry *known =
         earlier->len == 0 ? NULL : bsearch(entry, earlier->entries, earlier->len, sizeof *entry, by_name);
     if (known != NULL && known->is_inspected && known->bytes == entry->bytes) {
         *entry = *known;
     } else if (id_is_none(entry->label.cluster)) {
-        backup_entry_inspect(entry, place, keys);
+        (void)backup_entry_inspect(entry, place, keys, why);
     }
 }
 
@@ -147,13 +150,13 @@ static void print_cluster(const struct backup_catalog *catalog, struct id cluste
                   (unsigned long long)newest->bytes);
 }
 
-/* Without this line a trial, with its fresh base, would look newer than the cluster that went on. */
+/* Without this line a cluster with a fresh base would look newer than one that went on. */
 static void print_last_increment(const struct backup_catalog *catalog, struct backup_place *place, struct id cluster)
 {
     struct increment_range range = {.cluster = cluster};
     struct increment_list list = {0};
     char why[BACKUP_WHY_BYTES];
-    for (size_t i = catalog->len, seen = 0; i > 0 && seen < LIVE_CHAINS; i--) {
+    for (size_t i = catalog->len, seen = 0; i > 0 && seen < BACKUP_LIVE_CHAINS; i--) {
         if (backup_is_managed_by(&catalog->entries[i - 1], cluster)) {
             range.base_ms = catalog->entries[i - 1].label.made_ms;
             seen++;
@@ -192,66 +195,27 @@ static const struct backup_entry *unread_after(const struct backup_catalog *cata
     return NULL;
 }
 
-static struct id youngest_cluster(const struct backup_catalog *catalog)
+bool backup_catalog_next_cluster(const struct backup_catalog *catalog, struct id *cluster)
 {
-    struct id youngest = {0};
+    struct id next = {0};
     for (size_t i = 0; i < catalog->len; i++) {
-        if (id_less(youngest, catalog->entries[i].label.cluster)) {
-            youngest = catalog->entries[i].label.cluster;
+        struct id each = catalog->entries[i].label.cluster;
+        if (id_less(next, each) && (id_is_none(*cluster) || id_less(each, *cluster))) {
+            next = each;
         }
     }
-    return youngest;
+    *cluster = next;
+    return !id_is_none(next);
 }
 
-static size_t count_later_chains(const struct backup_catalog *catalog, size_t at)
+static bool has_one_lineage(const struct backup_catalog *catalog, struct id cluster)
 {
-    size_t count = 0;
-    for (size_t i = at + 1; i < catalog->len && count < LIVE_CHAINS; i++) {
-        count += backup_is_managed_by(&catalog->entries[i], catalog->entries[at].label.cluster);
-    }
-    return count;
-}
-
-static int64_t first_backup_ms(const struct backup_catalog *catalog, struct id cluster)
-{
-    int64_t first_ms = INT64_MAX;
     for (size_t i = 0; i < catalog->len; i++) {
-        if (id_eq(catalog->entries[i].label.cluster, cluster)) {
-            first_ms = MIN(first_ms, catalog->entries[i].label.made_ms);
+        if (!backup_lineage_is_shared(cluster, catalog->entries[i].label.cluster)) {
+            return false;
         }
     }
-    return first_ms;
-}
-
-/* Returns ERR_CONFLICT unless all other backups are of the cluster's lineage, and their clusters ended with its
- * restore. An origin has lived on if it made a backup or an increment afterwards, or was idle beside the restored
- * cluster. That one may then be only a trial. */
-static enum err check_succession(const struct backup_catalog *catalog, struct backup_place *place,
-                                 const struct secrets *keys, struct id cluster, char *out_why)
-{
-    int64_t started_ms = first_backup_ms(catalog, cluster), restored_ms = MIN(id_ms(cluster), started_ms);
-    for (size_t i = 0; i < catalog->len; i++) {
-        const struct backup_label *other = &catalog->entries[i].label;
-        struct chain_record record;
-        int64_t later_ms;
-        if (id_eq(other->cluster, cluster)) {
-            continue;
-        }
-        if (!backup_lineage_is_shared(cluster, other->cluster) || other->made_ms > restored_ms) {
-            return ERR_CONFLICT;
-        }
-        if (other->is_manual || count_later_chains(catalog, i) >= LIVE_CHAINS) {
-            continue;
-        }
-        const struct increment_range later = {other->cluster, other->made_ms, restored_ms + 1, other->made_ms + 1};
-        enum err err = increment_find_first(place, later, &later_ms, out_why);
-        TRY(err == ERR_FORBIDDEN ? OK : err);
-        if (later_ms != 0 || (chain_record_read(place, keys, other->cluster, other->made_ms, &record) &&
-                              record.idle_until_ms > started_ms)) {
-            return ERR_CONFLICT;
-        }
-    }
-    return OK;
+    return true;
 }
 
 /* A partial backup is used only if it is named. */
@@ -298,8 +262,7 @@ static enum err cluster_of_chain(const struct backup_catalog *catalog, const str
 }
 
 enum err backup_catalog_choose_cluster(struct backup_catalog *catalog, struct backup_place *place,
-                                       const struct secrets *keys, const struct backup_where *where, struct id *out,
-                                       char *out_why)
+                                       const struct backup_where *where, struct id *out, char *out_why)
 {
     drop_partial(catalog);
     if (where->chain != NULL) {
@@ -313,7 +276,10 @@ enum err backup_catalog_choose_cluster(struct backup_catalog *catalog, struct ba
         return ERR_NOT_FOUND;
     }
     bool is_named = !id_is_none(where->cluster);
-    struct id cluster = is_named ? where->cluster : youngest_cluster(catalog);
+    struct id cluster = where->cluster;
+    if (!is_named) {
+        (void)backup_catalog_next_cluster(catalog, &cluster);
+    }
     const struct backup_entry *newest = newest_of(catalog, cluster);
     const struct backup_entry *unread = is_named ? unread_after(catalog, newest) : NULL;
     if (unread != NULL) {
@@ -327,8 +293,7 @@ enum err backup_catalog_choose_cluster(struct backup_catalog *catalog, struct ba
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "there is no backup of that cluster in %.200s", where->path);
         return ERR_NOT_FOUND;
     }
-    enum err err = is_named ? OK : check_succession(catalog, place, keys, cluster, out_why);
-    if (err == ERR_CONFLICT) {
+    if (!is_named && !has_one_lineage(catalog, cluster)) {
         print_clusters(catalog, place);
         (void)snprintf(out_why, BACKUP_WHY_BYTES,
                        "%.200s has backups of several clusters: choose one with --cluster ID, or name the backup",
@@ -340,5 +305,5 @@ enum err backup_catalog_choose_cluster(struct backup_catalog *catalog, struct ba
         (void)fprintf(stderr, "belfry: backups skipped because this key does not decrypt them: %zu\n", unknown);
     }
     *out = cluster;
-    return err;
+    return OK;
 }

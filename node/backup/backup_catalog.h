@@ -8,6 +8,7 @@
 #include "node/base/secrets.h"
 
 enum {
+    BACKUP_LIVE_CHAINS = 2, /* a chain is extended until the next base is complete */
     BACKUP_SKEW_MS = 60000, /* by so much the wall clock of another node may be ahead */
     BACKUP_LATE_MS = 5000   /* a backup that lacks more is of a lagging node */
 };
@@ -24,20 +25,27 @@ enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place
                              char *out_why) MUST_USE;
 void backup_catalog_close(struct backup_catalog *catalog);
 
-/* Whether nodes of this cluster count the backup towards their schedule and --backup-keep. */
+/* Whether a node with this cluster id has made the backup by itself. */
 bool backup_is_managed_by(const struct backup_entry *entry, struct id cluster);
-/* Reads the entry's manifest, unless that was done before. */
-void backup_entry_inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys);
+/* After backup_branches_judge. */
+static inline bool backup_has_foreign_writes(const struct backup_entry *entry)
+{
+    return entry->standing == BACKUP_FORKED || entry->standing == BACKUP_FOREIGN;
+}
+/* Reads the entry's manifest, unless that was done before. Fails only for ERR_IO, which may pass. */
+enum err backup_entry_inspect(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys,
+                              char *out_why);
 /* When the backup was made. Names always ascend, so after the date was set back only the manifest can tell. */
 int64_t backup_entry_date_ms(struct backup_entry *entry, struct backup_place *place, const struct secrets *keys,
                              int64_t now_ms);
 
-/* Finds the cluster that a command means: the one that `where` names, or the one that has succeeded all others. It
- * drops the partial backups, and those of clusters founded after where->at_ms. Errors: ERR_NOT_FOUND; ERR_CONFLICT
- * (stderr lists the clusters); those of the place. */
+/* Steps through the known clusters, from the youngest back. Begin with none. Returns false after the oldest. */
+bool backup_catalog_next_cluster(const struct backup_catalog *catalog, struct id *cluster);
+/* Finds the cluster that `where` names, or else the youngest of the only lineage. It drops the partial backups, and
+ * those of clusters founded after where->at_ms. Errors: ERR_NOT_FOUND; ERR_CONFLICT (stderr lists the clusters); those
+ * of the place. */
 enum err backup_catalog_choose_cluster(struct backup_catalog *catalog, struct backup_place *place,
-                                       const struct secrets *keys, const struct backup_where *where, struct id *out,
-                                       char *out_why) MUST_USE;
+                                       const struct backup_where *where, struct id *out, char *out_why) MUST_USE;
 
 enum { BACKUP_CLUSTER_TEXT_BYTES = ID_TEXT_BYTES + 1 };
 /* Writes the id, or "unknown". */

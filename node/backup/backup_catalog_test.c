@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster/raft_group.h"
+#include "node/backup/backup_branch_prune.h"
 #include "node/backup/backup_list.h"
 #include "node/backup/backup_retention.h"
 #include "node/backup/chain_record.h"
@@ -20,6 +21,7 @@ static struct id cluster;
 static struct backup_place *place;
 static struct backup_link last_link;
 static uint32_t timeline;
+static bool awaits_timeline;
 
 static int make_place(void **state)
 {
@@ -144,6 +146,9 @@ static void assert_kept(struct backup_retention retention, int64_t made_ms, cons
     retention.cluster = cluster;
     retention.confirmed = name;
     assert_int_equal(backup_catalog_read(&catalog, place, &keys, why), OK);
+    const struct branch_viewer viewer = {.ledger = &(struct backup_ledger){.cluster = cluster},
+                                         .awaits_timeline = awaits_timeline};
+    assert_int_equal(backup_branches_judge(&catalog, place, &keys, viewer, why), OK);
     assert_int_equal(backup_retention_apply(&retention, &catalog, place, &keys, why), OK);
     assert_int_equal(backup_catalog_read(&catalog, place, &keys, why), OK);
     for (size_t i = 0; i < catalog.len; i++) {
@@ -195,14 +200,14 @@ static void test_points_that_are_each_ahead_somewhere_compete(void **state)
     assert_int_equal(restored_ms(0, 4000), 4000);
 }
 
-static void test_a_directory_that_was_set_back_competes_until_it_has_an_increment(void **state)
+static void test_a_directory_that_was_set_back_competes(void **state)
 {
     (void)state;
     BASE(2000, {9, 9}, 1);
     BASE(3000, {5, 5}, 2);
     assert_refused(0, "--chain NAME");
     INCREMENT(4000, {6, 6}, 2);
-    assert_int_equal(restored_ms(0, 0), 4000);
+    assert_refused(0, "--chain NAME");
 }
 
 static void test_a_wrong_clock_neither_hides_nor_promotes_a_manual_backup(void **state)
@@ -311,7 +316,7 @@ static void test_a_second_writer_may_have_extended_the_previous_chain(void **sta
     assert_int_equal(restored_ms(5500, 0), 5000);
 }
 
-static void test_an_origin_that_lives_on_competes_with_its_successor(void **state)
+static void test_an_origin_competes_with_a_successor_that_has_no_record_of_it(void **state)
 {
     (void)state;
     const struct id origin = cluster;
@@ -321,14 +326,7 @@ static void test_an_origin_that_lives_on_competes_with_its_successor(void **stat
     cluster = origin;
     BASE(2000, {1, 1});
     INCREMENT(3000, {2, 2});
-    add_record(6000);
-    assert_int_equal(restored_ms(0, 0), 7000);
-    add_record(8000);
     assert_refused(0, "--cluster ID");
-    add_record(0);
-    INCREMENT(6000, {3, 3});
-    assert_refused(0, "--cluster ID");
-    assert_refused(6000, "--cluster ID");
     assert_int_equal(restored_ms(3000, 0), 3000);
 }
 
@@ -435,7 +433,7 @@ static void test_the_fork_of_a_clone_competes_although_one_end_is_ahead(void **s
     assert_kept(keep_one, 7000, "2 7");
 }
 
-static void test_a_branch_that_ended_before_the_other_began_is_replaced(void **state)
+static void test_a_branch_that_ended_before_the_other_began_competes_until_it_is_pruned(void **state)
 {
     (void)state;
     BASE(2000, {1, 1}, 1);
@@ -444,25 +442,33 @@ static void test_a_branch_that_ended_before_the_other_began_is_replaced(void **s
     INCREMENT(4000, {3, 70}, 1);
     last_link = shared;
     INCREMENT(5000, {4, 3}, 1);
-    assert_int_equal(restored_ms(0, 0), 5000);
+    assert_refused(0, "competing histories");
+    assert_int_equal(restored_ms(3000, 0), 3000);
+
+    struct backup_catalog catalog = {0};
+    assert_int_equal(backup_catalog_read(&catalog, place, &keys, why), OK);
+    const struct branch_name later = branch_name_of(catalog.entries[0].name, last_link.id);
+    assert_int_equal(backup_branch_prune(&catalog, place, &keys, later.text, why), OK);
+    backup_catalog_close(&catalog);
+    assert_int_equal(restored_ms(0, 0), 4000);
+    assert_int_equal(restored_ms(3000, 0), 3000);
 }
 
-static void test_timelines_compete_while_both_live_and_never_displace_each_other(void **state)
+static void test_timelines_compete_and_never_displace_each_other(void **state)
 {
     (void)state;
     BASE(2000, {1, 1});
     INCREMENT(3000, {2, 2});
-    const struct backup_link original = last_link;
     timeline = 7;
     BASE(4000, {5, 5});
-    assert_kept((struct backup_retention){.keep = 1, .awaits_increment = true}, 4000, "2 4");
+    awaits_timeline = true;
+    assert_kept(keep_one, 4000, "2 4");
+    awaits_timeline = false;
     INCREMENT(5000, {6, 6});
-    assert_int_equal(restored_ms(0, 0), 5000);
+    assert_refused(0, "competing histories");
     assert_int_equal(restored_ms(3000, 0), 3000);
     BASE(6000, {7, 7});
     INCREMENT(7000, {8, 8});
-    last_link = original;
-    add_record(8000);
     assert_refused(0, "competing histories");
     assert_kept(keep_one, 6000, "2 6");
     assert_int_equal(restored_ms(0, 2000), 3000);
@@ -476,7 +482,7 @@ int main(void)
         TEST(test_a_partial_backup_never_stands_in_for_a_complete_one),
         TEST(test_lagging_backups_displace_only_each_other),
         TEST(test_points_that_are_each_ahead_somewhere_compete),
-        TEST(test_a_directory_that_was_set_back_competes_until_it_has_an_increment),
+        TEST(test_a_directory_that_was_set_back_competes),
         TEST(test_a_wrong_clock_neither_hides_nor_promotes_a_manual_backup),
         TEST(test_a_damaged_chain_is_not_passed_over_for_a_lagging_backup),
         TEST(test_a_time_in_the_lost_end_of_a_chain_is_refused),
@@ -485,13 +491,13 @@ int main(void)
         TEST(test_a_base_that_has_become_unreadable_displaces_nothing),
         TEST(test_a_period_needs_the_chain_that_grew_while_a_base_was_made),
         TEST(test_a_second_writer_may_have_extended_the_previous_chain),
-        TEST(test_an_origin_that_lives_on_competes_with_its_successor),
+        TEST(test_an_origin_competes_with_a_successor_that_has_no_record_of_it),
         TEST(test_after_the_date_was_set_back_the_order_of_chains_decides),
         TEST(test_a_period_is_kept_whatever_the_number_of_bases),
         TEST(test_the_fork_of_a_failover_is_one_history),
         TEST(test_the_fork_of_a_clone_competes_although_one_end_is_ahead),
-        TEST(test_a_branch_that_ended_before_the_other_began_is_replaced),
-        TEST(test_timelines_compete_while_both_live_and_never_displace_each_other),
+        TEST(test_a_branch_that_ended_before_the_other_began_competes_until_it_is_pruned),
+        TEST(test_timelines_compete_and_never_displace_each_other),
         TEST(test_the_list_ends_the_period_before_an_empty_increment),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,7 +5,7 @@
  * The names repeat the manifests, so a listing shows what can be restored. Only ids link increments: after a failover,
  * two may have the same parent. Releases without increments do not look into the folder.
  *
- * An id also names the increment's timeline (backup_branches.h). An odd id has its parent's, or at a base timeline 0;
+ * An id also names the increment's timeline (chain_owner.h). An odd id has its parent's, or at a base timeline 0;
  * an even one has it in its upper half. Releases before 0.8.0 draw odd ids, and read both kinds. Calls block. */
 #ifndef BELFRY_BACKUP_CHAIN_H
 #define BELFRY_BACKUP_CHAIN_H

@@ -40,8 +40,8 @@ bool backup_drill_run(const struct backup_drill *drill, struct backup_process *p
                                    BACKUP_PROCESS_OPTIONS(dir, drill->key_file, *drill->s3),
                                    drill->at != NULL ? "--at" : NULL,
                                    drill->at,
-                                   "--cluster",
-                                   drill->cluster,
+                                   "--chain",
+                                   drill->chain,
                                    NULL};
     const char *const verify[] = {"verify", "--data", dir, NULL};
     bool good = backup_process_run(process, restore, file_max, false, out_why) &&

@@ -10,9 +10,9 @@
 struct backup_drill {
     const char *data, *key_file, *file;
     const struct s3_settings *s3;
-    uint64_t bytes;           /* of the backup */
-    uint64_t reserve_bytes;   /* stay free on the disk */
-    const char *at, *cluster; /* for a chain, whose place is `file`; else NULL */
+    uint64_t bytes;         /* of the backup */
+    uint64_t reserve_bytes; /* stay free on the disk */
+    const char *at, *chain; /* for a chain, whose place is `file`; else NULL */
 };
 
 /* Returns whether the backup is good. If not, out_why says more. */

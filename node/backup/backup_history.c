@@ -60,20 +60,6 @@ void backup_history_close(struct backup_history *history)
     free(history->all.items);
 }
 
-void backup_history_filter(struct backup_history *history, const bool *is_kept)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < history->len; i++) {
-        if (is_kept[i]) {
-            history->chains[kept++] = history->chains[i];
-        } else if (history->chains[i].owns_list) {
-            free(history->chains[i].list.items);
-        }
-    }
-    history->has_other_branches = history->has_other_branches || kept < history->len;
-    history->len = kept;
-}
-
 /* Credentials from before there were increments may not cover their folder. */
 static enum err note_denial(struct backup_history *history, enum err err, const char *why)
 {

@@ -21,7 +21,6 @@ struct history_chain {
     /* Up to that backup, so with the increments of a base in between that is missing. */
     struct increment_list list;
     bool is_listed, owns_list;
-    struct increment first; /* set by backup_branches_identify; id 0: it has none */
 };
 
 struct backup_history {
@@ -30,7 +29,6 @@ struct backup_history {
     struct id cluster;
     struct history_chain *chains; /* in the order in which they were begun */
     size_t len;
-    bool has_other_branches;       /* which backup_history_filter has taken out */
     struct increment_list all;     /* of backup_history_list_all */
     char denied[BACKUP_WHY_BYTES]; /* why the increments may not be listed, so that all lists are empty; or "" */
 };
@@ -39,8 +37,6 @@ struct backup_history {
 void backup_history_init(struct backup_history *history, struct backup_catalog *catalog, struct backup_place *place,
                          const struct secrets *keys, struct id cluster, const char *only);
 void backup_history_close(struct backup_history *history);
-/* Leaves the chains whose flag is set. */
-void backup_history_filter(struct backup_history *history, const bool *is_kept);
 enum err backup_history_list(struct backup_history *history, struct history_chain *chain, char *out_why) MUST_USE;
 enum err backup_history_list_all(struct backup_history *history, char *out_why) MUST_USE;
 /* Finds the chain's first cut from a time on, or 0, without listing the chain. */

@@ -5,18 +5,24 @@
 #include <stdlib.h>
 
 #include "actors/files/files.h"
+#include "actors/system/backup_records.h"
+#include "actors/system/system.h"
+#include "actors/versions.h"
 #include "node/backup/backup_files.h"
 #include "node/backup/backup_messages.h"
 #include "node/backup/backups.h"
 #include "node/backup/holder_log.h"
 #include "node/backup/increments.h"
 #include "node/core/damage.h"
+#include "node/core/upgrade.h"
 #include "node/data/reclaim.h"
 #include "node/data/snapshot_expiry.h"
 #include "node/exec/reads/read.h"
 #include "node/loop/job_pool.h"
 #include "node/membership/layout_state.h"
 #include "node/membership/members.h"
+#include "node/partition/apply.h"
+#include "node/partition/forward.h"
 #include "node/partition/install_wire.h"
 #include "node/partition/partition.h"
 #include "node/peers/bodies.h"
@@ -417,6 +423,34 @@ static void serve_writer(struct task *task)
     increments_serve(task->worker->node, task->origin, &task->ask, figures.failed, &task->bytes);
 }
 
+static void record_done(struct submission *submission)
+{
+    struct task *task = submission->data;
+    task->answer.err = submission->err != OK ? submission->err : submission->outcome->err;
+    if (task->answer.err == OK) {
+        task->answer.size = (int64_t)submission->outcome->reply.index;
+    }
+    submission_free(submission);
+    send_answer(&task->job);
+}
+
+static enum err submit_record(struct task *task)
+{
+    struct node *node = task->worker->node;
+    struct backup_record record = {0};
+    struct command command = {.kind = KIND_SYSTEM, .op = SYSTEM_RECORD_BACKUP, .key = system_address.key};
+    if (task->origin != node->replica || node->state_writer == NULL || node->config.read_only) {
+        return ERR_FORBIDDEN;
+    }
+    TRY(body_unpack(backup_record_fields, task->ask.from, &record));
+    TRY(upgrade_check(node, version_needed(kind_op(&system_kind, SYSTEM_RECORD_BACKUP), &record)));
+    struct submission *submission = submission_make(task->worker, 0, &command, &record);
+    submission->done = record_done;
+    submission->data = task;
+    forward_submit(submission);
+    return OK;
+}
+
 void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct bytes body, backup_reply *reply)
 {
     struct task *task = mem_zalloc(sizeof *task);
@@ -435,6 +469,11 @@ void backup_holder_serve(struct node_worker *worker, uint64_t origin, struct byt
     if (task->ask.op >= BACKUP_PERIOD && task->ask.op <= BACKUP_WARN) {
         serve_writer(task);
         send_answer(&task->job);
+    } else if (task->ask.op == BACKUP_RECORD) {
+        task->answer.err = submit_record(task);
+        if (task->answer.err != OK) {
+            send_answer(&task->job);
+        }
     } else if (task->ask.op == BACKUP_SURVEY) {
         for (unsigned p = 0; p < worker->node->partitions_len; p++) {
             add_replica(task, p, NULL, BYTES_NONE);

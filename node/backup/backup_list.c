@@ -13,7 +13,7 @@ struct listed_backup {
     int64_t from_ms, until_ms; /* the restorable period; 0: there is none */
     const char *damage;        /* NULL: none is known */
     bool is_described, is_best;
-    struct buf branches; /* of struct branch_name: those that end here, if the cluster has several */
+    struct buf branches; /* of struct branch_name: those that end here, if there are several */
 };
 
 static void add_json(struct buf *out, const struct backup_entry *entry, const struct listed_backup *listed)
@@ -97,34 +97,44 @@ static struct listed_backup describe_chain(const struct backup_history *history,
     return listed;
 }
 
-/* Names the last chain of each timeline if there are several, and the ends of each fork that diverge. */
-static enum err describe_branches(struct backup_history *history, const struct backup_entry *entries,
-                                  struct listed_backup *listed, char *why)
+/* Names the head of each history, if the cluster's lineage has several. Only a key tells them apart. */
+static enum err describe_branches(const struct backup_history *history, struct backup_catalog *catalog,
+                                  struct listed_backup *listed, bool *out_has_several, char *why)
 {
-    struct backup_branches branches, ends;
-    TRY(backup_branches_find(history, 0, &branches, why));
-    for (struct history_chain *chain = history->chains; chain < history->chains + history->len; chain++) {
-        TRY(backup_branches_of_chain(history, chain, &ends, why));
-        const struct backup_branches *named = ends.len > 1 ? &ends : &branches;
-        for (size_t i = 0; i < named->len && named->len > 1; i++) {
-            const struct branch_name name = backup_branch_name(&named->list[i]);
-            buf_add(&listed[chain->base - entries].branches, &name, named->list[i].chain == chain ? sizeof name : 0);
+    struct backup_branches branches;
+    enum err err = backup_branches_list(&branches, catalog, history->place, history->keys, history->cluster,
+                                        &(struct backup_where){0}, why);
+    err = err == OK ? backup_branches_find_heads(&branches, why) : err;
+    *out_has_several = branches.heads > 1;
+    for (size_t i = 0; i < branches.len && *out_has_several; i++) {
+        const struct branch_tip *tip = &branches.tips[i];
+        if (tip->is_head && id_eq(tip->history->cluster, history->cluster)) {
+            const struct branch_name name = backup_branch_name(tip);
+            struct listed_backup *head = &listed[tip->point.chain->base - catalog->entries];
+            buf_add(&head->branches, &name, sizeof name);
+            head->is_best = true;
         }
     }
-    return OK;
+    backup_branches_close(&branches);
+    return err;
 }
 
-/* `listed` runs parallel to `entries`. */
-static enum err describe_cluster(struct backup_history *history, const struct backup_entry *entries,
+/* `listed` runs parallel to the catalog's entries. */
+static enum err describe_cluster(struct backup_history *history, struct backup_catalog *catalog,
                                  struct listed_backup *listed, char *why)
 {
+    const struct backup_entry *entries = catalog->entries;
     struct backup_choice choice;
+    bool has_several = false;
     TRY(backup_history_list_all(history, why));
     backup_history_warn(history);
     for (size_t i = 0; i < history->len; i++) {
         listed[history->chains[i].base - entries] = describe_chain(history, &history->chains[i]);
     }
-    TRY(describe_branches(history, entries, listed, why));
+    TRY(history->keys != NULL ? describe_branches(history, catalog, listed, &has_several, why) : OK);
+    if (has_several) {
+        return OK;
+    }
     enum err err = backup_history_choose(history, &choice, why);
     for (size_t i = 0; i < choice.len && err == OK; i++) {
         const struct backup_point *point = &choice.points[i];
@@ -153,7 +163,7 @@ enum err backup_list_format(const struct backup_where *where, const struct secre
         if (!listed[i].is_described && !entry->label.is_partial && !id_is_none(entry->label.cluster)) {
             struct backup_history history;
             backup_history_init(&history, &catalog, place, keys, entry->label.cluster, NULL);
-            err = describe_cluster(&history, catalog.entries, listed, out_why);
+            err = describe_cluster(&history, &catalog, listed, out_why);
             backup_history_close(&history);
         }
         (as_json ? add_json : add_line)(out, entry, &listed[i]);

@@ -33,7 +33,9 @@ enum backup_op {
     BACKUP_HEARTBEAT, /* the sender's writer makes progress (writer_election.h) */
     BACKUP_NEW_BASE,  /* the place may have a new base */
     BACKUP_ORDERS,    /* to the writer's own node: send struct writer_orders */
-    BACKUP_WARN       /* to the writer's own node: log the text in `from` */
+    BACKUP_WARN,      /* to the writer's own node: log the text in `from` */
+    /* To the backup's own node: commit the struct backup_record in `from`. The answer's `size` is its log index. */
+    BACKUP_RECORD
 };
 
 /* The node from which a backup takes a partition. */
@@ -64,7 +66,7 @@ struct backup_ask {
     int64_t stop_ms;
     /* Since protocol 8, in BACKUP_PERIOD (backup_branches.h). */
     int64_t timeline; /* the writer's, plus 1; 0: unknown */
-    int64_t foreign;  /* chains and branches of other histories */
+    int64_t foreign;  /* chains that the writer may not extend */
 };
 
 struct backup_entry_item {

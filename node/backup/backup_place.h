@@ -38,12 +38,24 @@ enum err backup_place_new(const struct backup_where *where, unsigned tries, cons
 enum err backup_place_new_patient(const struct backup_where *where, struct backup_place **out, char *out_why) MUST_USE;
 void backup_place_free(struct backup_place *place);
 
+/* What a backup is to one history (backup_branches.h). */
+enum backup_standing {
+    BACKUP_OWN,             /* the history has all of it, and of its increments */
+    BACKUP_AWAITS_TIMELINE, /* the same, unless the writer of increments reports another timeline */
+    BACKUP_UNDECIDED,       /* the node lags, and may yet get its record */
+    BACKUP_FORKED,          /* the history has the full backup, but lacks some of its increments */
+    BACKUP_FOREIGN
+};
+
 struct backup_entry {
     char name[BACKUP_NAME_BYTES];
     uint64_t bytes;
     struct backup_label label;
-    bool is_inspected;               /* backup_catalog.h has tried the key on its manifest */
-    int64_t created_ms, complete_ms; /* of that manifest; 0: unknown */
+    bool is_inspected;                  /* backup_catalog.h has tried the key on its manifest */
+    int64_t created_ms, complete_ms;    /* of that manifest; 0: unknown */
+    uint64_t system_hash, record_index; /* of it too (backup_ledger.h) */
+    enum backup_standing standing;      /* set by backup_branches_judge */
+    bool is_settled;                    /* own, and no longer extended: only retention judges it again */
 };
 /* Adds the entries of all backups there to a buffer, in no order. Their labels are those of their names. */
 enum err backup_place_list(struct backup_place *place, struct buf *out, char *out_why) MUST_USE;

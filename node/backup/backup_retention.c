@@ -13,6 +13,10 @@ struct retention_pass {
     struct backup_history history;
     struct backup_point confirmed; /* the last restorable point of that backup's chain */
     bool is_read;                  /* its manifest */
+    /* Retention goes from the newest chain back, and on to the clusters that this one was restored from. */
+    size_t seen;
+    bool is_in_period;
+    struct history_chain next; /* the last one seen, without its increments; without a base: there is none */
 };
 
 static enum err read_confirmed(struct retention_pass *pass, char *why)
@@ -39,9 +43,6 @@ static enum err check_covered(struct retention_pass *pass, struct history_chain 
         *out = backup_point_covers(&pass->confirmed, &end) && (end.is_exact || *out);
     }
     backup_manifest_close(&end.manifest);
-    struct backup_branches ends = {0};
-    TRY(*out ? backup_branches_of_chain(&pass->history, chain, &ends, why) : OK);
-    *out = *out && ends.len <= 1;
     return OK;
 }
 
@@ -49,12 +50,13 @@ static enum err check_covered(struct retention_pass *pass, struct history_chain 
 static enum err expire(struct retention_pass *pass, struct history_chain *chain, char *why)
 {
     bool is_covered = true;
-    TRY(pass->retention->keep > 0 ? check_covered(pass, chain, &is_covered, why) : OK);
+    bool is_origin = !id_eq(pass->history.cluster, pass->retention->cluster); /* its standing is the proof */
+    TRY(pass->retention->keep > 0 && !is_origin ? check_covered(pass, chain, &is_covered, why) : OK);
     if (!is_covered) {
         pass->retention->spared++;
         return OK;
     }
-    if (pass->retention->keep > 0 && chain->first.id != 0 && !pass->retention->has_timeline) {
+    if (chain->base->standing != BACKUP_OWN) {
         pass->retention->deferred++;
         return OK;
     }
@@ -84,54 +86,26 @@ static bool period_needs(struct retention_pass *pass, const struct history_chain
                          const struct history_chain *next)
 {
     int64_t now_ms = pass->retention->now_ms, start_ms = now_ms - pass->retention->keep_ms;
-    return next == NULL ||
+    return next->base == NULL ||
            backup_entry_date_ms(next->base, pass->history.place, pass->history.keys, now_ms) > start_ms ||
            has_cut_in_period(pass, next, 0) || has_cut_in_period(pass, chain, start_ms + 1);
-}
-
-/* Takes the other timelines out of the history. */
-static enum err keep_timeline(struct retention_pass *pass, char *why)
-{
-    struct backup_retention *retention = pass->retention;
-    struct backup_history *history = &pass->history;
-    TRY(backup_branches_identify(history, why));
-    for (const struct history_chain *chain = history->chains; chain < history->chains + history->len; chain++) {
-        bool is_confirmed = strcmp(chain->base->name, retention->confirmed) == 0;
-        if (chain->first.id != 0 && (is_confirmed || !retention->awaits_increment)) {
-            retention->has_timeline = true;
-            retention->timeline = chain->first.timeline;
-        }
-        if (is_confirmed) {
-            break;
-        }
-    }
-    bool *is_kept = mem_zalloc((history->len + 1) * sizeof *is_kept);
-    for (size_t i = 0; i < history->len; i++) {
-        const struct increment *first = &history->chains[i].first;
-        is_kept[i] = first->id == 0 || !retention->has_timeline || first->timeline == retention->timeline;
-    }
-    backup_history_filter(history, is_kept);
-    free(is_kept);
-    return OK;
 }
 
 static enum err expire_bases(struct retention_pass *pass, char *out_why)
 {
     const struct backup_retention *retention = pass->retention;
-    bool is_in_period = retention->keep_ms > 0;
-    const struct history_chain *next = NULL;
     enum err err = OK;
     /* Object Lock protects the newer backups, which come first, and must not keep the older ones too. */
-    for (size_t i = pass->history.len, seen = 0; i > 0 && (err == OK || err == ERR_FORBIDDEN); i--) {
+    for (size_t i = pass->history.len; i > 0 && (err == OK || err == ERR_FORBIDDEN); i--) {
         struct history_chain *chain = &pass->history.chains[i - 1];
         char why[BACKUP_WHY_BYTES];
-        if (!backup_is_managed_by(chain->base, retention->cluster)) {
+        if (!backup_is_managed_by(chain->base, pass->history.cluster) || backup_has_foreign_writes(chain->base)) {
             continue;
         }
-        is_in_period = is_in_period && period_needs(pass, chain, next);
-        next = chain;
-        bool is_expired =
-            ++seen > retention->keep && !is_in_period && (retention->keep == 0 || pass->confirmed.chain != NULL);
+        pass->is_in_period = pass->is_in_period && period_needs(pass, chain, &pass->next);
+        pass->next = (struct history_chain){.base = chain->base, .end_ms = chain->end_ms};
+        bool is_expired = ++pass->seen > retention->keep && !pass->is_in_period &&
+                          (retention->keep == 0 || pass->confirmed.chain != NULL);
         if (strcmp(chain->base->name, retention->confirmed) == 0) {
             pass->confirmed.chain = chain;
         }
@@ -142,6 +116,25 @@ static enum err expire_bases(struct retention_pass *pass, char *out_why)
         }
     }
     return err;
+}
+
+/* Continues the pass with the clusters that this one was restored from. */
+static enum err expire_origins(struct retention_pass *pass, struct backup_catalog *catalog, char *why)
+{
+    const struct backup_retention *retention = pass->retention;
+    struct retention_pass older = *pass;
+    for (struct id cluster = {0}; backup_catalog_next_cluster(catalog, &cluster);) {
+        size_t deleted = retention->deleted;
+        if (id_eq(cluster, retention->cluster)) {
+            continue;
+        }
+        backup_history_init(&older.history, catalog, pass->history.place, pass->history.keys, cluster, NULL);
+        enum err err = expire_bases(&older, why);
+        backup_history_close(&older.history);
+        TRY(err);
+        TRY(retention->deleted > deleted ? backup_chain_prune(pass->history.place, cluster, 0, why) : OK);
+    }
+    return OK;
 }
 
 static void drop_deleted(struct backup_catalog *catalog)
@@ -158,12 +151,12 @@ static void drop_deleted(struct backup_catalog *catalog)
 enum err backup_retention_apply(struct backup_retention *retention, struct backup_catalog *catalog,
                                 struct backup_place *place, const struct secrets *keys, char *out_why)
 {
-    struct retention_pass pass = {.retention = retention};
+    struct retention_pass pass = {.retention = retention, .is_in_period = retention->keep_ms > 0};
     char unused[BACKUP_WHY_BYTES];
     bool is_full = catalog->len >= retention->keep;
     backup_history_init(&pass.history, catalog, place, keys, retention->cluster, NULL);
-    enum err err = retention->keep > 0 && is_full ? keep_timeline(&pass, out_why) : OK;
-    err = err == OK ? expire_bases(&pass, out_why) : err;
+    enum err err = expire_bases(&pass, out_why);
+    err = err == OK && retention->keep > 0 ? expire_origins(&pass, catalog, out_why) : err;
     backup_manifest_close(&pass.confirmed.manifest);
     backup_history_close(&pass.history);
     drop_deleted(catalog);
@@ -206,14 +199,19 @@ static enum err prune(const struct backup_where *where, struct backup_place *pla
         return ERR_BAD_REQUEST;
     }
     if (where->chain != NULL) {
-        return backup_branch_prune(catalog, place, where->chain, why);
+        return backup_branch_prune(catalog, place, keys, where->chain, why);
     }
     if (keep > 0) {
-        TRY(backup_catalog_choose_cluster(catalog, place, keys, where, &retention.cluster, why));
+        TRY(backup_catalog_choose_cluster(catalog, place, where, &retention.cluster, why));
         TRY(confirm_newest(catalog, place, keys, retention.cluster, confirmed, why));
+        TRY(backup_branches_judge_from(catalog, place, keys, retention.cluster, confirmed, why));
     }
     enum err err = backup_retention_apply(&retention, catalog, place, keys, why);
     (void)printf("deleted chains: %zu\n", retention.deleted);
+    for (size_t i = 0; i < catalog->len; i++) {
+        const struct backup_entry *entry = &catalog->entries[i];
+        retention.spared += backup_is_managed_by(entry, retention.cluster) && backup_has_foreign_writes(entry);
+    }
     if (retention.spared > 0) {
         (void)printf("chains kept because they may have writes that %s lacks: %zu\n", confirmed, retention.spared);
     }

@@ -1,6 +1,7 @@
 /* Deletes old chains, for a node after each backup and for `belfry backups prune`. A chain goes only if the newest one
- * covers it (backup_history.h), so a lagging node's backups displace each other and nothing better. Chains
- * of another branch (backup_branches.h) are neither counted nor deleted. Calls block. */
+ * covers it (backup_history.h), so a lagging node's backups displace each other and nothing better. Only
+ * chains that are wholly this history's are counted or deleted, also those of a cluster that it was restored from. The
+ * caller has judged the catalog (backup_branches_judge). Calls block. */
 #ifndef BELFRY_BACKUP_RETENTION_H
 #define BELFRY_BACKUP_RETENTION_H
 
@@ -12,11 +13,8 @@ struct backup_retention {
     int64_t keep_ms, now_ms; /* so do those that a restore to a time of this period needs */
     const char *confirmed;   /* the backup that is known to be intact; only earlier ones go */
     bool is_current;         /* it had every write; this decides where a manifest cannot be read */
-    bool awaits_increment;   /* the confirmed backup is about to get its first */
-    bool has_timeline;       /* otherwise the confirmed backup's counts, or the newest chain's if that gets none */
-    uint32_t timeline;
     /* Results. */
-    size_t deferred;        /* chains that wait until the timeline is known */
+    size_t deferred;        /* chains that wait until it is known whose they are */
     size_t deleted, spared; /* spared: they have writes that the confirmed one lacks */
 };
 

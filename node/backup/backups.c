@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
-#include "node/backup/backup_catalog.h"
-#include "node/backup/backup_chain.h"
+#include "node/backup/backup_branches.h"
 #include "node/backup/backup_directory.h"
 #include "node/backup/backup_drill.h"
 #include "node/backup/backup_lock.h"
@@ -17,6 +17,7 @@
 #include "node/base/log.h"
 #include "node/core/metrics.h"
 #include "node/crypto/key_file.h"
+#include "node/exec/reads/read.h"
 #include "node/loop/job_pool.h"
 #include "node/membership/precedence.h"
 #include "node/partition/partition.h"
@@ -32,7 +33,11 @@ enum {
     BASE_RETRY_MS = 5000, /* after a failed base, beyond the time that it took */
     RECHECK_MS = 1000,    /* between checks of a directory that cannot be used */
     HUNG_MS = 5000,       /* a check that takes so long counts as failed */
-    LISTED_MAX = 50       /* the newest backups, in the API */
+    BARRIER_WAIT_MS = 1000,
+    BARRIER_POLL_MS = 5,
+    REJUDGE_UNDECIDED_MS = 5000, /* between looks while this node cannot tell whose some backup is */
+    REJUDGE_FOREIGN_MS = 60000,  /* and while there is another history, so that its alert ends after a prune */
+    LISTED_MAX = 50              /* the newest backups, in the API */
 };
 
 /* One run of something, and how it ended. */
@@ -40,6 +45,13 @@ struct run {
     bool any, good;
     int64_t started_ms, finished_ms;
     char file[PATH_MAX], said[BACKUP_SAID_BYTES];
+};
+
+/* A linearizable read of the system partition, which the tick does for the job. */
+struct ledger_barrier {
+    atomic_uint wanted, passed; /* the numbers of the job's requests */
+    unsigned begun;             /* this and the read are the tick's */
+    struct read read;
 };
 
 struct backups {
@@ -57,6 +69,9 @@ struct backups {
     unsigned retention_retries;        /* the job's alone */
     char confirmed[BACKUP_NAME_BYTES]; /* the last good backup of this node; the job's alone */
     bool is_confirmed_current;         /* the node did not lag then; the job's alone */
+    int64_t rejudge_ms;                /* the time from a turn until the place is judged again; 0: never */
+    bool has_reported_history;         /* the job's alone */
+    struct ledger_barrier barrier;
     struct backup_process process;
     atomic_bool cut;               /* ends what the job asks a storage */
     unsigned undrilled;            /* backups made since the last drill; the job's alone */
@@ -67,7 +82,7 @@ struct backups {
     int64_t every_s, keep, keep_s, drill_every;
     int64_t planned_s; /* the every_s of the last turn */
     bool asked, running;
-    bool needs_listing;    /* without a schedule, nothing else would find another node's base */
+    bool needs_listing;    /* the writer of increments has seen a backup that this node may not know */
     bool is_base_fresh;    /* the writer of increments may not have seen the last backup yet */
     int64_t base_retry_ms; /* by the boot clock: its requests wait until then, after a failure */
     struct run last, drill;
@@ -78,7 +93,7 @@ struct backups {
     int64_t behind_ms;  /* so much the last backup made here lacks; -1: not known */
     int64_t drilled_ms; /* the end of the last good drill */
     uint64_t bytes;     /* of the last backup */
-    size_t foreign;     /* backups in the catalog that are not known to be this cluster's */
+    size_t foreign;     /* backups in the catalog with writes that this history lacks */
     struct increments_branch branch;
     struct buf listed; /* of struct stored_out, for field_objects_next */
     int64_t listed_ms; /* when that was read, by the wall clock; 0: never */
@@ -125,6 +140,15 @@ static struct node_standing standing_of(struct backups *backups)
 }
 
 /* ---- what is there ---- */
+
+static void report_history(struct backups *backups, const struct backup_entry *entry)
+{
+    job_log(backups, LOG_WARN, "found backups of another history",
+            "%s in %s is of another history, with writes that this cluster lacks: a machine was cloned or rolled back, "
+            "or an earlier point was restored. It may have the users' newest writes, so no node deletes it: see "
+            "docs/operations/backups.md#cloned-and-rolled-back-machines",
+            entry->name, backups->dir);
+}
 
 /* Warns once of each foreign cluster. */
 static void report_foreign(struct backups *backups, const struct backup_entry *entry)
@@ -210,17 +234,95 @@ static void access_close(struct place_access *access)
     sodium_memzero(&access->secrets, sizeof access->secrets);
 }
 
-static enum err read_catalog(struct backups *backups, const struct place_access *access, char *out_why)
+/* Waits until this node has all records that were committed by now. Returns false if it lags. */
+static bool pass_barrier(struct backups *backups)
 {
-    size_t foreign = 0;
-    TRY(backup_catalog_read(&backups->catalog, access->place, access->keys, out_why));
-    for (size_t i = 0; i < backups->catalog.len; i++) {
-        if (!id_eq(backups->catalog.entries[i].label.cluster, backups->cluster)) {
-            report_foreign(backups, &backups->catalog.entries[i]);
-            foreign++;
+    unsigned wanted = atomic_fetch_add(&backups->barrier.wanted, 1) + 1;
+    int64_t until_ms = clock_boot_ms(clock_system()) + BARRIER_WAIT_MS;
+    while (atomic_load(&backups->barrier.passed) != wanted) {
+        if (clock_boot_ms(clock_system()) >= until_ms || atomic_load(&backups->cut)) {
+            return false;
+        }
+        (void)usleep(BARRIER_POLL_MS * 1000);
+    }
+    return true;
+}
+
+static void tend_barrier(struct ledger_barrier *barrier, struct node_worker *worker)
+{
+    unsigned wanted = atomic_load(&barrier->wanted);
+    bool is_new = barrier->begun != wanted;
+    if (atomic_load(&barrier->passed) == wanted) {
+        return;
+    }
+    barrier->begun = wanted;
+    if (is_new ? read_begin(&barrier->read, worker, NULL) : read_is_fresh(&barrier->read, worker)) {
+        atomic_store(&barrier->passed, wanted);
+    }
+}
+
+/* is_current: the node has every record of a backup in the catalog. */
+static enum err judge_catalog(struct backups *backups, const struct place_access *access, bool is_current,
+                              char *out_why)
+{
+    struct backup_ledger ledger = {.cluster = backups->cluster};
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    const struct branch_viewer viewer = {.ledger = &ledger,
+                                         .has_timeline = backups->branch.has_timeline,
+                                         .awaits_timeline = backups->has_increments,
+                                         .timeline = backups->branch.timeline};
+    bool is_loaded = backups->node != NULL && backups->node->state_writer != NULL &&
+                     backup_ledger_load(&ledger, backups->cluster, backups->node->state) == OK;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    if (is_loaded && is_current) {
+        ledger.horizon = UINT64_MAX;
+    }
+    enum err err = backup_branches_judge(&backups->catalog, access->place, access->keys, viewer, out_why);
+    backup_ledger_close(&ledger);
+    return err;
+}
+
+static bool has_standing(const struct backup_catalog *catalog, enum backup_standing standing)
+{
+    for (size_t i = 0; i < catalog->len; i++) {
+        if (catalog->entries[i].standing == standing) {
+            return true;
         }
     }
-    if (foreign < backups->catalog.len && !backup_is_remote(backups->dir)) {
+    return false;
+}
+
+static enum err read_catalog(struct backups *backups, const struct place_access *access, char *out_why)
+{
+    const struct backup_entry *other_history = NULL;
+    size_t foreign = 0, named_own = 0;
+    TRY(backup_catalog_read(&backups->catalog, access->place, access->keys, out_why));
+    TRY(judge_catalog(backups, access, false, out_why));
+    if (has_standing(&backups->catalog, BACKUP_UNDECIDED) && pass_barrier(backups)) {
+        TRY(judge_catalog(backups, access, true, out_why));
+    }
+    for (size_t i = 0; i < backups->catalog.len; i++) {
+        const struct backup_entry *entry = &backups->catalog.entries[i];
+        named_own += id_eq(entry->label.cluster, backups->cluster);
+        if (!backup_has_foreign_writes(entry)) {
+            continue;
+        }
+        foreign++;
+        if (backup_lineage_is_shared(entry->label.cluster, backups->cluster)) {
+            other_history = entry;
+        } else {
+            report_foreign(backups, entry);
+        }
+    }
+    if (other_history != NULL && !backups->has_reported_history) {
+        report_history(backups, other_history);
+    }
+    backups->has_reported_history = other_history != NULL;
+    backups->rejudge_ms = other_history != NULL ? REJUDGE_FOREIGN_MS : 0;
+    if (has_standing(&backups->catalog, BACKUP_UNDECIDED)) {
+        backups->rejudge_ms = REJUDGE_UNDECIDED_MS;
+    }
+    if (named_own > 0 && !backup_is_remote(backups->dir)) {
         backup_directory_remember(backups->data, backups->dir);
     }
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
@@ -237,8 +339,8 @@ static int64_t recovery_point_ms(struct backup_entry *entry, const struct place_
     const struct increment_range chain = {entry->label.cluster, entry->label.made_ms, 0, entry->label.made_ms + 1};
     int64_t date_ms = backup_entry_date_ms(entry, access->place, access->keys, now_ms), first_ms;
     char why[BACKUP_WHY_BYTES];
-    backup_entry_inspect(entry, access->place, access->keys);
-    if (date_ms > now_ms + BACKUP_SKEW_MS || entry->bytes < BACKUP_FILE_BYTES_MIN) {
+    if (entry->standing == BACKUP_UNDECIDED || date_ms > now_ms + BACKUP_SKEW_MS ||
+        entry->bytes < BACKUP_FILE_BYTES_MIN) {
         return 0;
     }
     if (entry->complete_ms != 0 || entry->created_ms == 0) { /* without its manifest, its name must do */
@@ -247,32 +349,12 @@ static int64_t recovery_point_ms(struct backup_entry *entry, const struct place_
     return increment_find_first(access->place, chain, &first_ms, why) == OK && first_ms != 0 ? date_ms : 0;
 }
 
-/* Of this cluster's scheduled backups; 0: there is none. */
+/* Of this history's scheduled backups; 0: there is none. */
 struct newest_backup {
     int64_t named_ms, date_ms; /* of the last one */
     int64_t complete_ms;       /* the best recovery point */
     int64_t last_named_ms;     /* also of other histories */
 };
-
-static struct increments_branch branch_of(struct backups *backups)
-{
-    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    struct increments_branch branch = backups->branch;
-    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    return branch;
-}
-
-/* A clone's backups do not count for the schedule. */
-static bool is_of_other_timeline(struct backups *backups, const struct place_access *access,
-                                 const struct backup_label *base)
-{
-    const struct increments_branch branch = branch_of(backups);
-    const struct increment_range chain = {base->cluster, base->made_ms, 0, base->made_ms + 1};
-    struct increment first;
-    char why[BACKUP_WHY_BYTES];
-    return branch.foreign > 0 && increment_read_first(access->place, chain, &first, why) == OK && first.id != 0 &&
-           first.timeline != branch.timeline;
-}
 
 static struct newest_backup find_newest(struct backups *backups, const struct place_access *access)
 {
@@ -284,7 +366,7 @@ static struct newest_backup find_newest(struct backups *backups, const struct pl
             continue;
         }
         newest.last_named_ms = MAX(newest.last_named_ms, entry->label.made_ms);
-        if (is_of_other_timeline(backups, access, &entry->label)) {
+        if (entry->standing == BACKUP_FOREIGN) {
             continue;
         }
         if (seen++ == 0) {
@@ -327,11 +409,7 @@ static struct newest_backup look(struct backups *backups)
 /* The previous chain grows while a base is made, so it may be ahead until the new chain has its first increment. */
 static enum err retain(struct backups *backups, const struct place_access *access, size_t keep, char *out_why)
 {
-    const struct increments_branch branch = branch_of(backups);
     struct backup_retention retention = {.cluster = backups->cluster,
-                                         .awaits_increment = backups->has_increments,
-                                         .has_timeline = branch.has_timeline,
-                                         .timeline = branch.timeline,
                                          .keep = keep,
                                          .now_ms = standing_of(backups).date_ms,
                                          .confirmed = backups->confirmed,
@@ -339,6 +417,9 @@ static enum err retain(struct backups *backups, const struct place_access *acces
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     retention.keep_ms = backups->keep_s * 1000;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    for (size_t i = 0; i < backups->catalog.len; i++) {
+        backups->catalog.entries[i].is_settled = false; /* a clone may have extended even an old chain */
+    }
     TRY(read_catalog(backups, access, out_why));
     enum err err = backup_retention_apply(&retention, &backups->catalog, access->place, access->keys, out_why);
     publish_catalog(backups);
@@ -399,14 +480,12 @@ static void end(struct run *run, bool good, const char *said)
     (void)snprintf(run->said, sizeof run->said, "%s", said);
 }
 
-/* at: NULL, or the point in time to restore from the place `file`. */
-static bool drill(struct backups *backups, const char *file, uint64_t bytes, const char *at)
+/* at, chain: NULL, or the point to restore from the place `file`. */
+static bool drill(struct backups *backups, const char *file, uint64_t bytes, const char *at, const char *chain)
 {
-    char cluster[BACKUP_CLUSTER_TEXT_BYTES];
-    backup_cluster_text(backups->cluster, cluster);
     const struct s3_settings s3 = where(backups).s3;
     const struct backup_drill drill = {backups->data, backups->key_file,      file, &s3,
-                                       bytes,         backups->reserve_bytes, at,   cluster};
+                                       bytes,         backups->reserve_bytes, at,   chain};
     char why[BACKUP_SAID_BYTES] = "";
     begin(backups, &backups->drill, file);
     bool good = backup_drill_run(&drill, &backups->process, why);
@@ -442,7 +521,10 @@ static void drill_chain(struct backups *backups, int64_t base_ms, uint64_t bytes
         }
     }
     if (increments.len > 0) {
-        (void)drill(backups, backups->dir, bytes, time_text_of(increments.items[increments.len - 1].cut_ms).text);
+        const struct increment *last = &increments.items[increments.len - 1];
+        char base[BACKUP_NAME_BYTES];
+        increment_base_name(last, base);
+        (void)drill(backups, backups->dir, bytes, time_text_of(last->cut_ms).text, branch_name_of(base, last->id).text);
     }
     free(increments.items);
 }
@@ -535,7 +617,7 @@ static void make_one(struct backups *backups)
     backup_lock_release(&backups->lock);
     report(backups, good, is_late, file, said);
     note_result(backups, good, said, bytes, standing);
-    if (drills && drill(backups, file, bytes, NULL) && drills_chain) {
+    if (drills && drill(backups, file, bytes, NULL, NULL) && drills_chain) {
         drill_chain(backups, newest_ms, bytes);
     }
     if (drills_chain && keep < 2) {
@@ -706,8 +788,10 @@ static void tick(struct node_worker *worker)
     }
     const struct increments_branch branch = increments_branch(worker->node);
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    backups->needs_listing = backups->needs_listing || branch.foreign != backups->branch.foreign;
     backups->branch = branch;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    tend_barrier(&backups->barrier, worker);
     watch_check(backups);
     if (!job_queue_is_idle(backups->process.queue) || is_barred(backups, worker->node)) {
         return;
@@ -716,7 +800,9 @@ static void tick(struct node_worker *worker)
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     bool is_pause_over =
         backups->outage.any ? idle_ms >= RECHECK_MS : backups->every_s > 0 && idle_ms >= backups->pause_ms;
-    bool wanted = backups->asked || backups->needs_listing || backups->planned_s != backups->every_s || is_pause_over;
+    bool rejudges = backups->rejudge_ms != 0 && idle_ms >= backups->rejudge_ms && partition_is_in_contact(worker->node);
+    bool wanted =
+        backups->asked || backups->needs_listing || rejudges || backups->planned_s != backups->every_s || is_pause_over;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
     bool retains = backups->retention_due_ms != 0 && clock_boot_ms(clock_system()) >= backups->retention_due_ms;
     backups->job.work = wanted ? take_turn : retain_again;
@@ -805,7 +891,9 @@ void backups_need_base(struct backups *backups)
 void backups_note_chain(struct backups *backups)
 {
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    backups->needs_listing = backups->has_increments && backups->every_s == 0 && backups->newest_ms == 0;
+    if (backups->has_increments && backups->every_s == 0 && backups->newest_ms == 0) {
+        backups->needs_listing = true;
+    }
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
 }
 
@@ -884,8 +972,8 @@ void backups_pack(struct backups *backups, struct buf *out)
         answer.drill.set.has |= drill->said[0] != 0 ? field_bit(4) : 0;
         answer.set.has |= field_bit(3);
     }
-    if (backups->foreign + backups->branch.foreign > 0) {
-        answer.foreign_backups = (int64_t)(backups->foreign + backups->branch.foreign);
+    if (backups->foreign > 0) {
+        answer.foreign_backups = (int64_t)backups->foreign;
         answer.set.has |= field_bit(4);
     }
     if (backups->listed.len > 0) {
@@ -909,7 +997,7 @@ void backups_figures(struct backups *backups, struct backups_figures *out)
                                     .behind_ms = backups->last.any ? backups->behind_ms : 0,
                                     .drilled_ms = backups->drilled_ms,
                                     .every_ms = backups->every_s * 1000,
-                                    .foreign = backups->foreign + backups->branch.foreign,
+                                    .foreign = backups->foreign,
                                     .failed = backups->last.any && !backups->last.good &&
                                               backups->newest_ms <= backups->last.started_ms,
                                     .drill_failed = backups->drill.any && !backups->drill.good,
@@ -940,7 +1028,7 @@ void backups_describe(struct backups *backups, struct buf *out)
         buf_add_lit(out, "; they fail, because the backup directory cannot be used: run belfry backups");
     }
     if (figures.foreign > 0) {
-        buf_printf(out, "; backups of another cluster in the same location: %zu", figures.foreign);
+        buf_printf(out, "; backups of another cluster or history in the same location: %zu", figures.foreign);
     }
 }
 
@@ -982,7 +1070,7 @@ static void write_backups(struct node *node, struct buf *out)
                    figures.failed || figures.is_directory_unusable);
     metrics_single(
         out, "belfry_backup_foreign", "gauge",
-        "Backups in --backup-dir from another or an unknown cluster, or from a cloned or rolled-back machine.",
+        "Backups in --backup-dir with writes that this cluster lacks: of another cluster, a clone, or an undone time.",
         (double)figures.foreign);
     metrics_single(out, "belfry_backup_drill_last_success_seconds", "gauge",
                    "When a restore drill last succeeded, seconds since 1970; 0: not since the start.",

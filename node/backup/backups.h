@@ -2,8 +2,8 @@
  * encrypted with --backup-key-file; old ones are deleted (backup_retention.h). Each is made by a process of its own,
  * `belfry backup`, with a low priority. It only reads, and makes nobody wait. If --backup-dir is a storage (s3://),
  * which all nodes share, the leader of the system partition makes the scheduled backups for all. With --verify-backups
- * N each Nth backup is restored as a drill (backup_drill.h). A node counts and deletes only the backups that nodes of
- * its cluster made (backup_catalog.h). Any thread; the struct has a lock of its own. */
+ * N each Nth backup is restored as a drill (backup_drill.h). A node counts and deletes only the backups of its own
+ * history (backup_branches.h). Any thread; the struct has a lock of its own. */
 #ifndef BELFRY_BACKUPS_H
 #define BELFRY_BACKUPS_H
 
@@ -27,7 +27,7 @@ struct backups_figures {
     int64_t every_ms;   /* between scheduled backups; 0: there is no schedule */
     int64_t drilled_ms; /* wall time: the end of the last good drill; 0: none since the start */
     int64_t drill_ms;   /* the last drill took so long */
-    size_t foreign;     /* backups in the place that are not known to be this cluster's */
+    size_t foreign;     /* backups in the place with writes that this history lacks */
     bool failed, drill_failed; /* the last one */
     bool is_directory_unusable;
 };

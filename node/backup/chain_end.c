@@ -45,7 +45,7 @@ void chain_end_advance(struct chain_end *end, const struct backup_manifest *stor
     end->head = *stored;
     end->bytes += bytes;
     end->written_from_ms = end->written_from_ms != 0 ? end->written_from_ms : stored->created_ms;
-    end->is_forking = end->owner.is_new = false;
+    end->is_forking = false;
 }
 
 void chain_end_close(struct chain_end *end)
@@ -307,6 +307,9 @@ static enum err load_head(struct chain_end *end, const struct backup_label *base
     char name[BACKUP_NAME_BYTES];
     backup_name_format(base, name);
     TRY(read_head(end, name));
+    end->base_record = (struct backup_record){.created_ms = end->head.created_ms,
+                                              .system_hash = (int64_t)end->head.books[0].set_hash,
+                                              .named_ms = base->made_ms};
     *link = (struct backup_link){.base_ms = base->made_ms, .version = end->head.books[0].version};
     (void)snprintf(link->release, sizeof link->release, "%s", version_release());
     end->bytes = bytes_up_to(end, chain->last);

@@ -23,15 +23,16 @@ struct chain_end {
 
     struct chain_owner owner; /* the caller sets its first members too */
     struct secrets keys;
-    struct backup_manifest head;  /* the parent of the next increment; without `books`: not loaded */
-    struct state_partition *idle; /* the last cut, if the cluster was idle since the head; else NULL */
-    uint64_t bytes;               /* as in struct chain_record */
-    int64_t current_ms;           /* as in struct backup_ask */
-    int64_t current_cut_ms;       /* of the increment that was the head then */
-    const char *damage;           /* why a chain was given up; the caller reports and clears it */
-    int64_t written_from_ms;      /* the first cut that this writer has stored since it was elected; 0: none */
-    int64_t forked_base_ms;       /* a chain that another history extends too, so that a new base is needed; or 0 */
-    bool is_forking;              /* the next increment is required, to set this writer's branch apart */
+    struct backup_manifest head;      /* the parent of the next increment; without `books`: not loaded */
+    struct backup_record base_record; /* identifies the base of the head */
+    struct state_partition *idle;     /* the last cut, if the cluster was idle since the head; else NULL */
+    uint64_t bytes;                   /* as in struct chain_record */
+    int64_t current_ms;               /* as in struct backup_ask */
+    int64_t current_cut_ms;           /* of the increment that was the head then */
+    const char *damage;               /* why a chain was given up; the caller reports and clears it */
+    int64_t written_from_ms;          /* the first cut that this writer has stored since it was elected; 0: none */
+    int64_t forked_base_ms;           /* a chain that another history extends too, so that a new base is needed; or 0 */
+    bool is_forking;                  /* the next increment is required, to set this writer's branch apart */
 
     /* For chain_end.c only. */
     struct backup_catalog catalog;

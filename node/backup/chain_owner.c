@@ -42,7 +42,7 @@ bool chain_owner_owns(const struct chain_owner *owner, int64_t base_ms)
 void chain_owner_forget(struct chain_owner *owner)
 {
     owner->chains.len = 0;
-    owner->has_timeline = owner->is_new = false;
+    owner->has_timeline = false;
     owner->compared_ms = owner->drawn_after_ms = 0;
 }
 
@@ -56,9 +56,8 @@ void chain_owner_draw_timeline(struct chain_owner *owner)
     size_t len;
     const struct owned_chain *chains = chains_of(owner, &len);
     owner->timeline = 1 + randombytes_uniform(UINT32_MAX);
-    owner->has_timeline = owner->is_new = true;
+    owner->has_timeline = true;
     owner->drawn_after_ms = len > 0 ? chains[len - 1].base_ms : 0;
-    owner->branch.id = 0; /* its whole timeline is foreign now */
 }
 
 /* ---- comparing ---- */
@@ -69,14 +68,17 @@ static void name_base(const struct chain_owner *owner, int64_t base_ms, char out
 }
 
 /* A file that cannot be read is not known to be foreign; chain_end.c reports it. */
-static enum err compare_file(struct chain_owner *owner, const char *name, enum ancestry *out)
+static enum err compare_file(struct chain_owner *owner, int64_t base_ms, const char *name, enum ancestry *out)
 {
+    struct backup_entry base = {0};
     struct backup_manifest manifest = {0};
     *out = ANCESTRY_UNKNOWN;
     enum err err =
         owner->is_trusting ? OK : backup_place_read_manifest(owner->place, name, owner->keys, &manifest, owner->why);
     if (err == OK && manifest.books != NULL && manifest.partitions == owner->options->partitions) {
-        err = gather_compare(owner->options, manifest.books, out, owner->why);
+        name_base(owner, base_ms, base.name);
+        err = backup_entry_inspect(&base, owner->place, owner->keys, owner->why);
+        err = err == OK ? gather_compare(owner->options, manifest.books, &base, out, owner->why) : err;
     } else if (err != ERR_IO) {
         err = OK;
     }
@@ -100,7 +102,7 @@ static enum err compare_chain(struct chain_owner *owner, struct owned_chain *cha
         name_base(owner, chain->base_ms, name);
     }
     free(list.items);
-    TRY(compare_file(owner, name, &chain->ancestry));
+    TRY(compare_file(owner, chain->base_ms, name, &chain->ancestry));
     chain->is_compared = true;
     return OK;
 }
@@ -118,11 +120,10 @@ enum err chain_owner_find_fork(struct chain_owner *owner, const struct backup_ch
             continue;
         }
         increment_name_format(end, name);
-        TRY(compare_file(owner, name, &ancestry));
+        TRY(compare_file(owner, end->base_ms, name, &ancestry));
         owner->compared_ms = MAX(owner->compared_ms, end->cut_ms);
         if (ancestry == ANCESTRY_FOREIGN) {
             *out = end;
-            owner->branch = *end;
         }
     }
     return OK;
@@ -226,29 +227,14 @@ static enum err mark_own(struct chain_owner *owner, int64_t extended_ms, bool is
     return OK;
 }
 
-static enum err count_foreign(struct chain_owner *owner)
+static size_t count_foreign(const struct chain_owner *owner)
 {
-    size_t len;
+    size_t len, count = 0;
     const struct owned_chain *chains = chains_of(owner, &len);
-    const struct increment *branch = &owner->branch;
-    char base[BACKUP_NAME_BYTES];
-    owner->foreign = 0;
-    if (branch->id != 0) { /* until the operator deletes it */
-        const struct increment_range range = {owner->cluster, branch->base_ms, branch->cut_ms, branch->base_ms + 1};
-        int64_t cut_ms;
-        TRY(increment_find_first(owner->place, range, &cut_ms, owner->why));
-        owner->foreign = cut_ms == branch->cut_ms;
-        name_base(owner, branch->base_ms, base);
-        owner->last_foreign = branch_name_of(base, branch->id);
-    }
     for (size_t i = 0; i < len; i++) {
-        if (!chains[i].is_own && (chains[i].first.id != 0 || chains[i].ancestry == ANCESTRY_FOREIGN)) {
-            name_base(owner, chains[i].base_ms, base);
-            owner->last_foreign = branch_name_of(base, 0);
-            owner->foreign++;
-        }
+        count += !chains[i].is_own && (chains[i].first.id != 0 || chains[i].ancestry == ANCESTRY_FOREIGN);
     }
-    return OK;
+    return count;
 }
 
 enum err chain_owner_update(struct chain_owner *owner, const struct backup_catalog *catalog, int64_t extended_ms,
@@ -262,5 +248,6 @@ enum err chain_owner_update(struct chain_owner *owner, const struct backup_catal
         chain_owner_draw_timeline(owner);
         TRY(mark_own(owner, 0, false, &is_taken));
     }
-    return count_foreign(owner);
+    owner->foreign = count_foreign(owner);
+    return OK;
 }

@@ -1,5 +1,5 @@
-/* Decides which chains of the cluster's id a writer of increments may take for its own: those that its cluster descends
- * from (backup_branches.h has the rule). It asks the nodes' logs.
+/* Decides which chains of the cluster's id a writer of increments may extend: those that its cluster descends from.
+ * It asks the nodes' logs, which know even an increment that has no record (backup_ledger.h).
  *
  * The writer takes the timeline of the newest chain that it descends from. If a chain of that timeline turns out to be
  * foreign, two histories would share a name, so the writer draws a new timeline, and needs a new base. Calls block. */
@@ -21,15 +21,12 @@ struct chain_owner {
 
     bool has_timeline;
     uint32_t timeline;
-    bool is_new;                     /* this writer has drawn the timeline, and it has no increment yet */
-    size_t foreign;                  /* chains and branches of other histories */
-    struct branch_name last_foreign; /* the newest of them */
+    size_t foreign; /* chains that it may not extend; when that changes, the nodes judge the place again */
 
     /* For chain_owner.c only. */
-    struct buf chains;       /* of struct owned_chain, in the order of the catalog */
-    int64_t drawn_after_ms;  /* no base up to this time belongs to the timeline */
-    struct increment branch; /* a foreign end in a chain of the own timeline; id 0: there is none */
-    int64_t compared_ms;     /* the ends of forks up to this cut are compared */
+    struct buf chains;      /* of struct owned_chain, in the order of the catalog */
+    int64_t drawn_after_ms; /* no base up to this time belongs to the timeline */
+    int64_t compared_ms;    /* the ends of forks up to this cut are compared */
 };
 
 /* Compares the catalog's new chains with the log. `extended_ms` is the base of the writer's head, or 0. is_announced:

@@ -247,6 +247,11 @@ int64_t gather_cut_ms(const struct gather *gather)
     return cut_ms;
 }
 
+bool gather_has_quorum(const struct gather *gather)
+{
+    return gather->sources[0].is_fresh;
+}
+
 uint64_t gather_expected_bytes(struct gather *gather)
 {
     struct backup_answer answer;

@@ -5,6 +5,7 @@
 #ifndef BELFRY_BACKUP_GATHER_H
 #define BELFRY_BACKUP_GATHER_H
 
+#include "node/backup/backup_ledger.h"
 #include "node/backup/gather_options.h"
 #include "storage/backup.h"
 
@@ -26,15 +27,13 @@ int64_t gather_cut_ms(const struct gather *gather);
 /* After gather_begin: whether only ticks and Raft's own entries lie between that cut and this one. */
 bool gather_is_idle(struct gather *gather, const struct state_partition *earlier);
 
-/* Whether the cluster's present state descends from a point. */
-enum ancestry {
-    ANCESTRY_UNKNOWN, /* the system partition's log no longer reaches back to it */
-    ANCESTRY_OWN,
-    ANCESTRY_FOREIGN /* it has an entry that the cluster's log lacks */
-};
-/* Compares a point, by partition, with the logs. It pauses no writes. Errors are explained in out_why. */
-enum err gather_compare(const struct gather_options *options, const struct state_partition *point, enum ancestry *out,
-                        char *out_why) MUST_USE;
+/* After gather_begin: whether the system partition had a quorum at the cut. */
+bool gather_has_quorum(const struct gather *gather);
+
+/* Compares a point with the logs. If they no longer reach back to it, the result is ANCESTRY_UNKNOWN, unless the
+ * records lack its base. It pauses no writes. Errors are explained in out_why. */
+enum err gather_compare(const struct gather_options *options, const struct state_partition *point,
+                        const struct backup_entry *base, enum ancestry *out, char *out_why) MUST_USE;
 
 /* About how many bytes the backup will have. */
 uint64_t gather_expected_bytes(struct gather *gather);

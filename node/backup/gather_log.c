@@ -40,7 +40,9 @@ static bool is_same_state(const struct state_partition *a, const struct state_pa
 static bool is_idle_entry(const struct backup_entry_item *entry)
 {
     return entry->kind != ENTRY_COMMAND || command_is(entry->payload, KIND_SYSTEM, SYSTEM_TICK) ||
-           command_is(entry->payload, KIND_SYSTEM, SYSTEM_RUN) || command_is(entry->payload, KIND_EXPIRY, EXPIRY_ERASE);
+           command_is(entry->payload, KIND_SYSTEM, SYSTEM_RUN) ||
+           command_is(entry->payload, KIND_EXPIRY, EXPIRY_ERASE) ||
+           command_is(entry->payload, KIND_SYSTEM, SYSTEM_RECORD_BACKUP);
 }
 
 bool gather_is_idle(struct gather *gather, const struct state_partition *earlier)
@@ -105,9 +107,23 @@ static enum err compare_partition(struct gather *gather, unsigned partition, enu
     return OK;
 }
 
+static enum err compare_records(struct gather *gather, const struct backup_entry *base, enum ancestry *out)
+{
+    struct backup_ledger ledger = {0};
+    struct backup_ask ask = gather_ask_source(gather, BACKUP_ROWS, 0);
+    ask.table = TABLE_BACKUP_RECORD;
+    enum err err = gather_rows(gather, ask, TABLE_BACKUP_RECORD,
+                               &(struct backup_sink){.row = backup_ledger_add_row, .ctx = &ledger});
+    if (err == OK && backup_ledger_find(&ledger, base->created_ms, base->system_hash) == NULL) {
+        *out = ANCESTRY_FOREIGN;
+    }
+    backup_ledger_close(&ledger);
+    return err;
+}
+
 /* Each start of a node adds an entry to the system partition, so only its log can prove that a point is own. */
-enum err gather_compare(const struct gather_options *options, const struct state_partition *point, enum ancestry *out,
-                        char *out_why)
+enum err gather_compare(const struct gather_options *options, const struct state_partition *point,
+                        const struct backup_entry *base, enum ancestry *out, char *out_why)
 {
     struct gather_options comparing = *options;
     comparing.parent = point;
@@ -118,6 +134,9 @@ enum err gather_compare(const struct gather_options *options, const struct state
         enum ancestry ancestry;
         err = compare_partition(gather, p, &ancestry);
         *out = ancestry == ANCESTRY_FOREIGN ? ancestry : *out;
+    }
+    if (err == OK && *out == ANCESTRY_UNKNOWN && base->record_index != 0 && gather_has_quorum(gather)) {
+        err = compare_records(gather, base, out);
     }
     if (err != OK) {
         (void)snprintf(out_why, BACKUP_WHY_BYTES, "no increment was made: no node has compared its log with the chain");

@@ -26,7 +26,6 @@ enum {
     RECORD_IDLE_MS = 3000,
     RECORD_BUSY_MS = 60000,
     CHAIN_LENGTH_MAX = 100000,
-    YOUNG_MS = 120000, /* a node that begins a timeline so soon after its start is taken to have diverged by then */
     S3_TRIES = 2
 };
 
@@ -42,8 +41,6 @@ struct increment_writer {
     int64_t cut_boot_ms;                /* by the boot clock, just after that */
     int64_t due_ms, recorded_ms;        /* by the boot clock */
     int64_t started_ms;                 /* of the node, by the boot clock */
-    size_t reported_foreign;
-    uint32_t reported_timeline;
     bool is_head_outdated, has_record_failed;
     char why[BACKUP_WHY_BYTES];
 };
@@ -106,27 +103,6 @@ static void report_damage(struct increment_writer *writer)
     (void)backup_client_ask(&writer->client, period_report(writer));
 }
 
-/* Warns when it finds the first foreign chain, and when it changes its timeline. */
-static void report_foreign(struct increment_writer *writer)
-{
-    const struct chain_owner *owner = &writer->end.owner;
-    bool is_news =
-        owner->foreign > 0 && (writer->reported_foreign == 0 || owner->timeline != writer->reported_timeline);
-    writer->reported_foreign = owner->foreign;
-    writer->reported_timeline = owner->timeline;
-    if (!is_news) {
-        return;
-    }
-    (void)snprintf(writer->why, sizeof writer->why,
-                   "%s is of another history of this cluster: a machine was cloned or rolled back. No node deletes it: "
-                   "see docs/operations/backups.md#cloned-and-rolled-back-machines",
-                   owner->last_foreign.text);
-    (void)ask_own_node(writer, BACKUP_WARN, writer->why);
-    if (writer->end.head.books == NULL) {
-        (void)backup_client_ask(&writer->client, period_report(writer));
-    }
-}
-
 /* ---- an increment ---- */
 
 /* Just after a cut: the date at which the node started. */
@@ -147,22 +123,25 @@ static enum err store(struct increment_writer *writer, struct gather *gather, st
     link->interval_ms = end->interval_ms;
     link->idle_from_ms = end->current_cut_ms;
     link->idle_until_ms = MIN(end->current_ms, writer->cut_ms);
-    if (end->owner.is_new) {
-        link->idle_from_ms = 0;
-        link->idle_until_ms = now_ms() - writer->started_ms < YOUNG_MS ? start_date_ms(writer) : 0;
-    }
     link->id = increment_draw_id(end->owner.timeline);
     (void)snprintf(link->doubt, sizeof link->doubt, "%s", doubt != NULL ? doubt : "");
     next->created_ms = MAX(writer->cut_ms, link->parent_id != 0 ? end->head.created_ms + 1 : 0);
     next->complete_ms = doubt == NULL ? writer->cut_ms : 0;
+    if (gather_has_quorum(gather)) {
+        struct backup_record record = end->base_record;
+        record.increment_id = (int64_t)link->id;
+        record.parent_id = (int64_t)link->parent_id;
+        record.cut_ms = next->created_ms;
+        next->record_index = backup_ledger_record(&writer->client, writer->options.replica, record);
+    }
     TRY(increment_output_write(end->place, &end->keys, gather, next, &bytes, writer->why));
     chain_end_advance(end, next, bytes);
     return OK;
 }
 
 /* Whether an increment is written even if it is empty. A base does not record the time of its cut, a doubt must end,
- * and a restore must not bring a retired secret back. A node that has just started may be a clone, and a restore must
- * know when its branch began. */
+ * and a restore must not bring a retired secret back. A node that has just started records how far the chain is
+ * its own. */
 static bool is_required(const struct increment_writer *writer, const struct backup_manifest *next, const char *doubt)
 {
     const struct backup_manifest *head = &writer->end.head;
@@ -277,7 +256,6 @@ static enum err write_if_due(struct increment_writer *writer)
     if (writer->end.damage != NULL) {
         report_damage(writer);
     }
-    report_foreign(writer);
     if (writer->end.head.books == NULL) {
         writer->due_ms = 0;
         return OK;

@@ -20,7 +20,7 @@ int64_t increments_date_ms(struct node *node);
 struct increments_branch {
     bool has_timeline;
     uint32_t timeline;
-    size_t foreign; /* chains and branches of other histories */
+    size_t foreign; /* chains that it may not extend */
 };
 struct increments_branch increments_branch(const struct node *node);
 

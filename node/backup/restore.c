@@ -12,6 +12,7 @@
 #include "node/backup/archive.h"
 #include "node/backup/archive_inner.h"
 #include "node/backup/backup_catalog.h"
+#include "node/backup/backup_ledger.h"
 #include "node/backup/log_tail.h"
 #include "node/backup/restore_batch.h"
 #include "node/backup/restore_chain.h"
@@ -228,6 +229,7 @@ static enum err finish_state(struct restore *restore)
     if (restore->with_log != NULL) {
         TRY(log_tail_apply(&restore->tail, restore->state, restore->why, sizeof restore->why));
     }
+    TRY(backup_ledger_add_origin(restore->state, restore->manifest, restore->share != NULL));
     if (restore->share != NULL) {
         TRY(restore_epoch_begin_share(restore->state, restore->manifest,
                                       restore->share->plan.planned_ms - oldest->reached_ms));

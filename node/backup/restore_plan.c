@@ -433,7 +433,7 @@ static enum err look_for_losses(struct restore_plan *plan, const struct backup_c
         return OK;
     }
     print_lost_ends(plan, choice);
-    return best->increment == NULL && !plan->history.has_other_branches ? compare_orphans(plan, best, why) : OK;
+    return best->increment == NULL ? compare_orphans(plan, best, why) : OK;
 }
 
 static enum err choose_best(struct restore_plan *plan, char *why)
@@ -454,14 +454,40 @@ static enum err choose_best(struct restore_plan *plan, char *why)
     return err;
 }
 
-static enum err open_history(struct restore_plan *plan, char *why)
+/* is_exact: the command has named an increment, so that no history is left to choose. */
+static enum err open_history(struct restore_plan *plan, bool is_exact, char *why)
 {
     const struct backup_where *where = &plan->where;
     struct id cluster;
     TRY(backup_place_new_patient(where, &plan->place, why));
     TRY(backup_catalog_read(&plan->catalog, plan->place, plan->keys, why));
-    TRY(backup_catalog_choose_cluster(&plan->catalog, plan->place, plan->keys, where, &cluster, why));
+    TRY(is_exact ? backup_catalog_choose_cluster(&plan->catalog, plan->place, where, &cluster, why)
+                 : backup_branches_choose(&plan->catalog, plan->place, plan->keys, where, &cluster, why));
     backup_history_init(&plan->history, &plan->catalog, plan->place, plan->keys, cluster, where->chain);
+    return OK;
+}
+
+/* Leaves the increments of the only chain that lead to the named one, and those that follow it. */
+static enum err keep_branch(struct backup_history *history, uint64_t increment, char *why)
+{
+    struct history_chain *chain = &history->chains[0];
+    struct increment_list *list = &chain->list;
+    TRY(backup_history_list(history, chain, why));
+    const struct increment *named = increment_list_find(list, increment);
+    if (named == NULL) {
+        (void)snprintf(why, BACKUP_WHY_BYTES, "%s has no increment %016llx", chain->base->name,
+                       (unsigned long long)increment);
+        return ERR_NOT_FOUND;
+    }
+    bool *is_kept = mem_zalloc(list->len * sizeof *is_kept);
+    for (const struct increment *at = named; at < list->items + list->len; at++) {
+        is_kept[at - list->items] = at == named || (at->parent != NULL && is_kept[at->parent - list->items]);
+    }
+    for (const struct increment *at = named; at != NULL; at = at->parent) {
+        is_kept[at - list->items] = true;
+    }
+    increment_list_filter(list, is_kept);
+    free(is_kept);
     return OK;
 }
 
@@ -484,8 +510,8 @@ enum err restore_plan_make(struct restore_plan *plan, const struct backup_where 
         branch = branch_name_split(&plan->named);
         plan->where.chain = plan->named.text;
     }
-    TRY(open_history(plan, why));
-    TRY(backup_branches_choose(&plan->history, where->at_ms, branch, why));
+    TRY(open_history(plan, branch != 0, why));
+    TRY(branch != 0 ? keep_branch(&plan->history, branch, why) : OK);
     TRY(where->at_ms != 0 ? choose_by_time(plan, why) : choose_best(plan, why));
     backup_where_path(where, plan->chain->base->name, plan->base);
     return OK;
@@ -495,7 +521,7 @@ enum err restore_plan_make_exact(struct restore_plan *plan, const struct backup_
                                  const struct secrets *keys, uint64_t increment, char *why)
 {
     *plan = (struct restore_plan){.where = *where, .keys = keys};
-    TRY(open_history(plan, why));
+    TRY(open_history(plan, true, why));
     plan->chain = &plan->history.chains[0];
     backup_where_path(where, where->chain, plan->base);
     if (increment == 0) {

@@ -145,9 +145,9 @@ def test_node_on_an_empty_volume_keeps_the_lost_clusters_backups(place, source):
         succeeds("restore", place.path, "--data", node.data, *keyed, "--cluster", real_cluster)
         assert node.start().client(token).get("/v1/reminders").status == 200
 
-        # The restored cluster is a third one: it may be a copy for tests, beside the original.
+        # The restored cluster has all writes of the lost one, whose backups expire. The empty one's are unrelated.
         restored = [made_name(node) for _ in range(3)][1:]
-        assert place.names() == real | set(empty) | set(restored)
+        assert place.names() == set(empty) | set(restored)
 
 
 def test_retention_takes_own_backups_of_0_1_0_and_nothing_of_an_operators(place, source):
@@ -212,6 +212,10 @@ def test_restored_cluster_succeeds_its_origin_unless_that_lives_on(place, source
             made_name(node.start())
             assert f"cluster {node.identity('cluster')}" in succeeds("verify", place.path, *keyed)
     succeeds("backup", place.path, *source.flags, *place.flags)
+    succeeds("verify", place.path, *keyed)  # the origin's newest backup has nothing new
+    with new_node() as origin:
+        shutil.copytree(source.flags[1], origin.data)
+        succeeds("backup", place.path, "--data", origin.start().data, *keyed)
     assert "--cluster ID" in fails("verify", place.path, *keyed)
 
 

@@ -132,21 +132,21 @@ def test_a_trial_that_waits_for_its_peers_makes_no_backup(copy):
     with contextlib.closing(Node("--workers", "1", *copy.flags)) as node:
         operate(node, "restore", *copy.source)
         node.launch("--backup-every-s", "1", "--join", f"127.0.0.1:{free_ports(1)[0]}")
-        wait("it has seen the place", lambda: "found backups of another cluster" in node.log_text())
-        wait("a backup is overdue", lambda: Path(node.data, "belfry.sock").exists()
-             and status(node)["increments"]["age_ms"] > 3000, 30, 0.2)
+        wait("it has seen the place", lambda: Path(node.data, "belfry.sock").exists() and "listed_at" in status(node))
+        wait("a backup is overdue", lambda: status(node)["increments"]["age_ms"] > 3000, 30, 0.2)
         assert set(copy.dir.rglob("*")) == before
 
 
 # ---- requests ----
 
-def test_a_restore_lists_only_the_chain_that_it_needs(history, copy, bucket, s3):
+def test_a_restore_with_a_named_chain_lists_only_that(history, copy, bucket, s3):
+    """Otherwise it lists all chains, because another history may have forked from any."""
     for base in history.bases[:-1]:
         first = increments_of(copy, base)[0].name
         s3.objects.update({f"prefix/increments/{first[:-26]}{n:016x}.increment": bytes(99) for n in range(1, 200)})
     for flags in (), ("--at", history.idle_at):
         s3.operations.clear()
-        restore(bucket, *flags)
+        restore(bucket, "--chain", history.bases[-1], *flags)
         assert s3.operations.count("list_objects") < 100  # the mock takes two pages for each key
 
 

@@ -11,7 +11,7 @@ from cloned_chains import check_restore_names_both_histories, clone_of, named, w
 from fake_s3 import FakeS3
 from harness import Cluster, Node, wait
 from harness import client as harness_client
-from harness.cli import belfry, fails, succeeds
+from harness.cli import fails, succeeds
 from releases import LAST_RELEASE, fixture_folders, release_binary
 
 pytestmark = pytest.mark.needs("time")
@@ -80,7 +80,7 @@ def test_two_running_writers_leave_the_chain_that_they_share(place):
         wait("the alert ends", lambda: original.metric("belfry_backup_foreign") == 0, 90, 1)
 
 
-def test_a_rolled_back_machine_restores_its_new_history(place):
+def test_after_a_rollback_a_time_that_only_one_history_had_reached_needs_no_choice(place):
     with place.node() as node:
         user = node.signup("ada")
         with clone_of(node, place) as snapshot:
@@ -88,20 +88,17 @@ def test_a_rolled_back_machine_restores_its_new_history(place):
             before = saved(node)
             node.kill()
             kept = write(snapshot.start(), user, "kept", 1)
-            assert place.titles(user) == kept
             assert place.titles(user, "--at", before) == undone
-            done = belfry("verify", *place.source)
-            assert done.returncode == 0 and "skipped another history" in done.stderr
-            assert place.titles(user, "--chain", *named(done.stderr)) == undone
+            assert [place.titles(user, "--chain", name) for name in named(place.refusal())] == [undone, kept]
 
 
 @pytest.mark.parametrize("folder", fixture_folders("timelines"), ids=lambda folder: folder.name)
 def test_the_timelines_of_a_release_are_told_apart(folder, tmp_path):
     shutil.unpack_archive(folder / "files.tar.xz", tmp_path)
     recorded, place = json.loads((folder / "recorded.json").read_text()), Place(tmp_path)
-    undone, = named(belfry("verify", *place.source).stderr)
-    for flags, expected in ((), recorded["kept"]), (("--chain", undone), recorded["undone"]):
-        with place.restored(*flags) as node:
+    undone, kept = named(place.refusal())
+    for name, expected in (kept, recorded["kept"]), (undone, recorded["undone"]):
+        with place.restored("--chain", name) as node:
             assert sorted(titles(node, node.login("ada"))) == expected
 
 

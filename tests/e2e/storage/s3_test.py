@@ -346,7 +346,7 @@ class Increments(StorageTest):
             remind(user, "b")
             at = saved(node)
             for refusal in place.refusal(), place.refusal("--at", at), belfry("verify", *place.source, status=1).stderr:
-                self.assertRegex(refusal, f"(?s){cluster}.*last increment.*{trial.identity('cluster')}.*--cluster ID")
+                self.assertRegex(refusal, f"(?s){cluster}.*points from.*{trial.identity('cluster')}.*--cluster ID")
         storage.proxy.down_at = b"-0000000000000000.increment HTTP"
         with contextlib.closing(Node(*SMALL)) as node:
             with subprocess.Popen([BINARY, "restore", *place.source, "--cluster", cluster, "--data", node.data],

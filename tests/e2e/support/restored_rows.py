@@ -5,7 +5,7 @@ from pathlib import Path
 import format1
 from harness.cli import belfry, succeeds
 
-METADATA, DATES, RESTORED_INDEX = 0, 14, 1 << 40
+METADATA, DATES, BACKUP_RECORDS, RESTORED_INDEX = 0, 14, 17, 1 << 40
 NEXT_NUMBER = slice(4, 12)  # in the row of a topic's state
 GROUP_ROWS, GROUP_STATE_BYTES = 59, 192  # the table; a group's state before its numbers for receipts and last errors
 
@@ -40,7 +40,8 @@ def check_restored_rows(backup: str, key_file: str, data: str) -> None:
     assert (after.files, after.secrets) == (before.files, before.secrets)
 
     dates = struct.pack(">HB", 0, DATES)
-    frozen, = after.rows.keys() - before.rows.keys()
+    frozen, origin = sorted(after.rows.keys() - before.rows.keys())
+    assert origin[:4] == struct.pack(">HB", 0, BACKUP_RECORDS) + b"o"
     assert (frozen[:3], len(frozen), after.rows[frozen]) == (dates, 11, before.rows[dates + b"system"])
 
     gap, = {check_metadata(key, row, after.rows[key]) for key, row in before.rows.items() if key[2] == METADATA} - {0}

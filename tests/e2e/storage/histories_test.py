@@ -1,0 +1,226 @@
+"""Which history a backup is of: a restore has the users' writes or asks, and a node counts and deletes only its own."""
+import contextlib
+import itertools
+import re
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from backups import make_backup
+from chains import SMALL, Place, remind, saved, titles
+from cloned_chains import named, write
+from fake_s3 import FakeS3
+from harness import Cluster, Node, wait
+from harness.cli import fails, operate, succeeds
+
+pytestmark = pytest.mark.needs("time")
+NO_INCREMENTS = ("--backup-increment-s", "0")
+
+
+@pytest.fixture
+def directory(tmp_path):
+    return Place(tmp_path)
+
+
+@pytest.fixture(params=["directory", "s3"])
+def place(request, tmp_path):
+    if request.param == "directory":
+        yield Place(tmp_path)
+    else:
+        with contextlib.closing(FakeS3()) as s3:
+            yield Place.in_s3(tmp_path, s3.server_port)
+
+
+@pytest.fixture
+def new_node():
+    with contextlib.ExitStack() as stack:
+        yield lambda place, *flags: stack.enter_context(contextlib.closing(Node(*SMALL, *place.flags, *flags)))
+
+
+def copy_to(node, copy):
+    node.stop()
+    shutil.copytree(node.data, copy.data)
+    node.start()
+    return copy
+
+
+def made_by(node):
+    return re.findall(r'"backup made.*?(belfry-\d\S*?\.backup)', node.log_text())
+
+
+def names(place):
+    return {base["name"] for base in place.listed()}
+
+
+def back_up(node, user, prefix="", count=1):
+    written = {f"{prefix}{number}" for number in range(count)}
+    for title in written:
+        remind(node.client(user.token), title)
+    last = make_backup(node)["last"]
+    assert last["ok"]
+    wait("the log has it", lambda: last["file"] in node.log_text())
+    return written
+
+
+def choices(place, user):
+    """Returns the name of each history by its writes. The restore, verify and the list agree on them."""
+    refusal = place.refusal()
+    listed = {name: base.get("best") for base in place.listed() for name in base.get("histories", [])}
+    assert named(refusal) == named(fails("verify", *place.source)) and listed == dict.fromkeys(named(refusal), True)
+    assert refusal.count("only this history has the points from") == len(listed) > 1
+    return {frozenset(place.titles(user, "--chain", name)): name for name in listed}
+
+
+def prune(place, name):
+    return succeeds("backups", "prune", place.path, "0", *place.source[1:], "--chain", name, "--accept-loss")
+
+
+def foreign(node):
+    return node.metric("belfry_backup_foreign")
+
+
+def test_an_idle_clone_does_not_take_over_the_schedule(place, new_node):
+    flags = *NO_INCREMENTS, "--backup-keep", "3"
+    original = new_node(place, *flags, "--backup-every-s", "3")
+    user = original.start().signup("ada")
+    clone = copy_to(original, new_node(place, *flags, "--backup-every-s", "2")).start()  # so it is always due first
+    remind(original.client(user.token), "original")
+    count = len(made_by(original))
+    wait("the original makes its backups", lambda: len(made_by(original)) >= count + 4, 40, 0.2)
+    assert foreign(original) >= 3 and "is of another history" in original.log_text()
+    original.stop()
+    count = len(made_by(clone))
+    wait("the clone's retention runs", lambda: len(made_by(clone)) >= count + 2, 40, 0.2)
+    clone.stop()
+    assert set(made_by(original)[-3:]) <= names(place)
+    assert set(choices(place, user)) == {frozenset({"original"}), frozenset()}
+
+
+def test_a_clone_that_is_ahead_everywhere_neither_deletes_nor_passes_for_the_originals_backups(directory, new_node):
+    flags = *NO_INCREMENTS, "--backup-keep", "1", "--partitions", "1"
+    original = new_node(directory, *flags)
+    user = original.start().signup("ada")
+    clone = copy_to(original, new_node(directory, *flags))
+    ours = back_up(original, user, "original", 2)
+    made_s = original.metric("belfry_backup_last_success_seconds")
+    original.stop()
+    for _ in range(3):
+        clone.start().stop()
+    clone.start()
+    for _ in range(3):
+        theirs = back_up(clone, user, "clone", 20)
+    assert names(directory) == {made_by(original)[-1], made_by(clone)[-1]}
+    assert set(choices(directory, user)) == {frozenset(ours), frozenset(theirs)}
+    original.start()
+    wait("the original has looked", lambda: foreign(original) == 1)
+    assert original.metric("belfry_backup_last_success_seconds") == pytest.approx(made_s, abs=0.5)
+
+
+def test_an_image_that_only_booted_hides_no_later_write(place, new_node):
+    original = new_node(place, "--backup-every-s", "1d")
+    user = original.start().signup("ada")
+    image = copy_to(original, new_node(place, "--backup-every-s", "1d"))
+    lost = write(original, user, "lost", 20)
+    original.kill()
+    saved(image.start())
+    image.stop()
+    histories = choices(place, user)
+    assert set(histories) == {frozenset(lost), frozenset()}
+    assert "competing histories" in fails("restore", *place.source, "--write-plan", place.folder / "plan",
+                                          "--nodes", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")
+    prune(place, histories[frozenset()])
+    assert place.titles(user) == lost
+
+
+def test_a_restore_of_an_old_file_hides_no_later_write(directory, new_node):
+    original, mistaken = new_node(directory, *NO_INCREMENTS), new_node(directory, *NO_INCREMENTS)
+    user = original.start().signup("ada")
+    early = back_up(original, user, "early")
+    late = back_up(original, user, "late", 20)
+    original.kill()
+    operate(mistaken, "restore", directory.dir / made_by(original)[0], *directory.source[1:])
+    back_up(mistaken.start(), user, count=0)
+    histories = choices(directory, user)
+    assert set(histories) == {frozenset(early | late), frozenset(early)} and foreign(mistaken) == 1
+    prune(directory, histories[frozenset(early | late)])
+    assert names(directory) == {made_by(original)[0], *made_by(mistaken)} and directory.titles(user) == early
+
+
+@pytest.mark.parametrize("interval", ["0", "1"])
+def test_the_backups_of_a_cluster_that_was_restored_at_its_newest_point_expire(directory, new_node, interval):
+    written, flags = set(), ("--backup-increment-s", interval, "--backup-keep", "2")
+    for generation in range(3):
+        node = new_node(directory, *flags)
+        if generation > 0:
+            operate(node, "restore", *directory.source)
+        user = node.start().login("ada") if generation > 0 else node.start().signup("ada")
+        assert titles(node, user) == written
+        for number in range(2 if generation != 1 else 1):
+            written |= back_up(node, user, f"{generation}.{number}.")
+        if interval != "0":
+            written |= write(node, user, f"{generation}.increment", 1)
+        wait("two backups stay", lambda: len(names(directory)) == 2, 40, 0.5)
+        assert foreign(node) == 0 and "found backups" not in node.log_text()
+        node.kill()
+    assert names(directory) == set(made_by(node)[-2:])
+    assert all(node.identity("cluster") in each.name for each in directory.increments())
+
+
+def test_after_a_rollback_only_the_undone_writes_stay_until_they_are_pruned(directory, new_node):
+    flags = "--backup-keep", "3", "--verify-backups", "1"
+    node = new_node(directory, *flags)
+    user = node.start().signup("ada")
+    saved(node)
+    back_up(node, user, "kept")
+    kept = {"kept0"} | write(node, user, "before", 1)
+    before = saved(node)
+    snapshot = copy_to(node, new_node(directory, *flags))
+    forked, undone = made_by(node)[-1], write(node, user, "undone", 1)
+    undone |= back_up(node, user, "undone later")
+    saved(node)
+    node.kill()
+    saved(snapshot.start())
+    for _ in range(3):
+        back_up(snapshot, user, count=0)
+        saved(snapshot)
+    expected = {forked, made_by(node)[-1], *made_by(snapshot)[-3:]}
+    wait("the chain from before the copy expires", lambda: names(directory) == expected, 40, 0.5)
+    assert foreign(snapshot) == 2 and "restore drill failed" not in snapshot.log_text()
+    assert directory.titles(user, "--at", before) == kept
+    prune(directory, choices(directory, user)[frozenset(kept | undone)])
+    assert names(directory) == expected - {made_by(node)[-1]}
+    assert directory.titles(user, "--at", before) == directory.titles(user) == kept
+    back_up(snapshot, user, count=0)
+    wait("the rest expires", lambda: forked not in names(directory), 40, 0.5)
+    assert foreign(snapshot) == 0
+
+
+def test_the_backups_of_all_members_are_of_one_history(directory):
+    """Also after failovers and a replacement, without a quorum, of a stopped node, and when made concurrently."""
+    numbers = itertools.count()
+
+    def manual(node):
+        operate(node, "backup", directory.dir / f"belfry-manual-{next(numbers)}.backup", *directory.source[1:])
+
+    with Cluster(3, *SMALL, *directory.flags, *NO_INCREMENTS, "--backup-keep", "2") as cluster:
+        user, written = cluster.signup(0, "ada"), set()
+        for number, node in enumerate(cluster.nodes):
+            written |= back_up(node, user, f"{number}.")
+            node.kill()
+            cluster.start()
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(manual, cluster.nodes))
+        assert directory.titles(user) == written
+        cluster.stop(1)
+        cluster.stop(2)
+        manual(cluster.nodes[2])
+        assert make_backup(cluster.nodes[0])["last"]["ok"]
+        shutil.rmtree(cluster.nodes[2].data)
+        cluster.start()
+        for node in cluster.nodes:
+            written |= back_up(node, user, "last")
+            assert foreign(node) == 0 and "found backups" not in node.log_text()
+        assert {name for name in names(directory) if "manual" not in name} == {
+            made_by(node)[-1] for node in cluster.nodes[1:]}
+    assert directory.titles(user) == written
