@@ -124,7 +124,7 @@ def test_an_operator_who_slips_loses_nothing(simulate):
     assert done.returncode == 0
 
 
-@pytest.mark.parametrize("story", ["single", "cluster", "backups"])
+@pytest.mark.parametrize("story", ["single", "cluster", "backups", "image", "restores"])
 def test_clones_stop_no_original_and_lose_no_write(simulate, story):
     assert simulate(f"--search forming --seed 1 --runs 2 --nodes 3 --only clone-{story}").returncode == 0
 

@@ -7,20 +7,24 @@ from collections.abc import Sequence
 from rig.lab import require
 from rig.machine import Machine
 from rig.simulation.forming import signals
-from rig.simulation.forming.histories import PLACE, SAVE_S, History, Ledger
+from rig.simulation.forming.histories import PLACE, History, Ledger
 from rig.simulation.forming.site import Site
 
 DECIDE_S = 8  # by then processes that link have decided
 WATCH_S, POLL_S = 8, 0.25
 TIE_S = 2  # of two runs that are closer, either may count as the longer one
+INCREMENTS, SCHEDULE = ("--backup-increment-s", "1"), ("--backup-every-s", "4")
+PACES = (INCREMENTS, INCREMENTS, SCHEDULE, SCHEDULE, INCREMENTS + SCHEDULE)
 KEEPS = re.compile(r"keep its data|Keep the old directory unless")
 STARTS_EMPTY = re.compile(r"start it with an empty")
 
 
 def begin(site: Site, count: int, has_backups: bool) -> tuple[Ledger, History]:
     if has_backups:
-        site.lab.flags += ["--backup-dir", PLACE, "--backup-key-file", str(site.lab.backup_key),
-                           "--backup-increment-s", "1", "--backup-keep", site.chance.choice(("1", "2", "14"))]
+        pace = site.chance.choice(PACES)
+        site.log(f"backs up with {' '.join(pace)}")
+        site.lab.flags += ["--backup-dir", PLACE, "--backup-key-file", str(site.lab.backup_key), *pace,
+                           "--backup-keep", site.chance.choice(("1", "2", "14"))]
     ledger, original = Ledger(site), History(site.machines[:count])
     site.bootstrap(original.machines)
     site.join = list(original.machines)
@@ -51,6 +55,7 @@ def reboot(site: Site, machines: Sequence[Machine], join: Sequence[Machine]) -> 
 def clone(ledger: Ledger, original: History, machines: Sequence[Machine], count: int = 1) -> list[History]:
     """Copies these machines, stopped or running. Those that were stopped start again."""
     site, is_stopped = ledger.site, ledger.site.chance.random() < 0.5
+    ledger.set_timers(original)
     site.log(f"copies the {'stopped' if is_stopped else 'running'}", machines)
     for machine in machines:
         (machine.stop if is_stopped else machine.halt)()
@@ -221,47 +226,3 @@ def clone_cluster(site: Site) -> None:
     start(site, [absent] if not absent.is_running() else [], site.join)
     site.lab.wait_ready(*original.machines)
     ledger.check_serves(original)
-
-
-def clone_backups(site: Site) -> None:
-    """A staging copy of a node or a cluster has its own --join, and the original's backup location."""
-    ledger, original = begin(site, site.chance.choice((1, 1, len(site.machines))), True)
-    copy, = clone(ledger, original, original.machines)
-    maybe_write(ledger, [original])
-    is_down = site.chance.random() < 0.4  # so the copy finds the lock free
-    end(site, original.machines if is_down else [])
-    start_apart(site, copy, original)
-    if is_down:
-        site.lab.separate(copy.machines, original.machines)
-        start(site, original.machines, site.join)
-        site.lab.wait_ready(*original.machines)
-    for _ in range(site.chance.randint(1, 3)):
-        for history in site.chance.sample([original, copy], 2):
-            ledger.write(history, site.chance.choice((1, 5, 20)))
-            time.sleep(site.chance.choice((0, 2, 6)))
-        history = site.chance.choice((original, copy))
-        machine, event = site.chance.choice(history.machines), site.chance.choice(("reboot", "base", "nothing"))
-        if event == "reboot":
-            reboot(site, [machine], history.machines)
-        elif event == "base":
-            machine.command("backups", "make")
-    time.sleep(SAVE_S)
-    ledger.check_restores([original, copy], have_overlapped=True)
-    require(any(machine.metric("belfry_backup_foreign") > 0 for machine in original.machines),
-            "no alert fires for the original's backups")
-
-
-def clone_rollback(site: Site) -> None:
-    """A single node's machine is rolled back to a snapshot, and may get another address. No further step is needed."""
-    ledger, original = begin(site, 1, True)
-    snapshot, = clone(ledger, original, original.machines)
-    ledger.write(original, site.chance.choice((1, 20)))
-    time.sleep(3)
-    end(site, original.machines)
-    time.sleep(site.chance.choice((1, 10)))
-    start(site, snapshot.machines, snapshot.machines)
-    site.lab.members = snapshot.machines
-    ledger.write(snapshot, site.chance.choice((1, 40)))
-    time.sleep(SAVE_S)
-    require(ledger.check_restores([snapshot], have_overlapped=False) == set(snapshot.writes),
-            "a restore without options lacks the new history")

@@ -6,15 +6,16 @@ import re
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timezone
 
+from harness.client import expect
 from rig.lab import require
 from rig.machine import Machine
-from rig.simulation.forming.site import Site
+from rig.simulation.forming.site import BALLAST, Site
 from rig.simulation.launcher import BINARY
 
 PLACE = "backups"  # all machines share it
-SAVE_S = 25  # whatever hinders a writer of increments, it has saved all writes by then
+SAVE_S = 25  # whatever hinders the backups or their increments, they have all writes by then
 DRIFT_S = 0.3  # of the machines' clocks in a run
 
 
@@ -34,6 +35,7 @@ class Ledger:
         self.site, self.lab = site, site.lab
         self.histories: list[History] = []
         self.source = (PLACE, "--key-file", str(site.lab.backup_key))
+        self.clock_error_s = DRIFT_S
         self._titles = (f"w{number}" for number in itertools.count())
 
     def write(self, history: History, count: int) -> None:
@@ -50,6 +52,20 @@ class Ledger:
                 return client.post("/v1/reminders", {"title": title}).status == 201
         return False
 
+    def set_timers(self, history: History) -> None:
+        """They fire within seconds, in each copy that is made now. What they write is no client's write."""
+        chance, delay_s = self.site.chance, self.site.chance.choice((2, 4, 8))
+        due = datetime.fromtimestamp(time.time() + delay_s, timezone.utc).isoformat(timespec="milliseconds")
+        timers = [("POST", "/v1/reminders", {"title": "probe", "due_at": due}),
+                  ("POST", BALLAST + "/messages", {"messages": [{"body": "late", "delay_ms": delay_s * 1000}]}),
+                  ("PUT", BALLAST + "/schedules/tick", {"every_ms": delay_s * 1000, "message": {"body": "tick"}})]
+        with contextlib.closing(history.machines[0].client(self.site.token)) as client:
+            for method, path, body in chance.sample(timers, chance.randint(0, len(timers))):
+                self.site.log(f"sets a timer of {delay_s} s: {path}")
+                response = client.post(path, body) if method == "POST" else client.put(path, body)
+                expect(response, 201)
+                self.site.figures["timers"] += 1
+
     def titles(self, machine: Machine) -> set[str]:
         with contextlib.closing(machine.client(self.site.token)) as client:
             self.lab.wait(f"{machine.name} serves reads", lambda: client.get("/v1/reminders").status == 200)
@@ -63,7 +79,7 @@ class Ledger:
 
     # ---- restores ----
 
-    def _restore(self, spare: Machine, *options: str) -> tuple[set[str] | None, str]:
+    def restore(self, spare: Machine, *options: str) -> tuple[set[str] | None, str]:
         """Returns the restored writes, or None after a refusal; and the output."""
         spare.erase()
         self.site.figures["restores"] += 1
@@ -76,25 +92,27 @@ class Ledger:
         found = self.titles(spare)
         spare.kill()
         printed = re.search(r"all writes acknowledged by (\d\S+Z)", output)
-        until = datetime.fromisoformat(printed[1]).timestamp() - DRIFT_S if printed else 0
+        until = datetime.fromisoformat(printed[1]).timestamp() - self.clock_error_s if printed else 0
         require(any({title for title, at in each.writes.items() if at < until} <= found <= set(each.writes)
                     for each in self.histories), f"a restore has no single history up to its time: {sorted(found)}")
         return found, output
 
-    def check_restores(self, saved: Sequence[History], have_overlapped: bool) -> set[str] | None:
-        """The operator restores, and tries each --chain that the restore names. `saved`: their writers had the time
-        to save everything. `have_overlapped`: two of those have both written while both ran. Returns what a restore
-        without options has."""
+    def check_restores(self, saved: Sequence[History]) -> dict[str, set[str]]:
+        """The operator restores, and tries each --chain that the restore names. `saved`: all their writes have had the
+        time to be backed up. Returns the writes for each of those names, or for "" if the restore has asked nothing."""
         spare = self.lab.new_machine()
-        found, output = self._restore(spare)
+        found, output = self.restore(spare)
         chains = re.findall(r"--chain (belfry-\S*\w)", output)
         require(found is not None or len(chains) > 1, f"a restore fails, and names no two histories: {output}")
-        results = [found, *(self._restore(spare, "--chain", chain)[0] for chain in chains)]
-        for history in saved:
-            require(any(result is not None and result >= set(history.writes) for result in results),
+        results = {"": found} | {chain: self.restore(spare, "--chain", chain)[0] for chain in chains}
+        restored = {name: writes for name, writes in results.items() if writes is not None}
+        for history in saved:  # otherwise some retention has deleted them, or a schedule has skipped them
+            require(any(writes >= set(history.writes) for writes in restored.values()),
                     f"no restore that belfry names has the writes of {history.name()}")
-        require(found is None or not have_overlapped, "a restore silently chooses between two live histories")
+        for history in saved:
+            require(found is None or found >= set(history.writes),
+                    f"a restore exits with 0, and lacks writes of {history.name()} that were backed up")
         status, _ = spare.execute([BINARY, "verify", *self.source])
         require((status == 0) == (found is not None), f"verify exits with {status}, unlike the restore")
         self.site.figures["refused restores"] += found is None
-        return found
+        return restored

@@ -47,6 +47,7 @@ An operator who clones
 
 In the `clone-` stories the operator copies data directories, of stopped or of running nodes, runs the copies beside the
 originals, and does what the advice says. Each copy has a ledger of its own (`forming/histories.py`).
+The copied directories have timers: a reminder, a delayed job, a schedule. Backups have increments, a schedule, or both.
 
 The names for `--only`, and what happens:
 - `clone-single`: A single node gets one or two twins with one `--join`. They may first be cut off, take writes, and
@@ -54,14 +55,17 @@ The names for `--only`, and what happens:
 - `clone-member`: The copy of one member starts beside it.
 - `clone-cluster`: Copies of all members run as a second cluster. One of them then gets the originals' `--join`, usually
   while its original is down.
-- `clone-backups`: The copy of a node or a cluster has its own `--join`, and the original's backup directory. Both
-  write, reboot and make bases.
-- `clone-rollback`: A single node goes back to a snapshot, at another address.
+- `clone-backups`: The copy of a node or a cluster has its own `--join`, and the original's backup directory. Its
+  clock may be ahead, and it may have no clients. Both reboot and make bases. Then the copy's history is pruned.
+- `clone-image`: The machines are lost, and their old images run for some seconds before the restore.
+- `clone-rollback`: A single node goes back to a snapshot, at another address. Then the undone writes are pruned.
+- `clone-restores`: A node is restored twice, from the newest point or from an old file, and runs in between.
 
 Of twins that link, exactly one stays ready: one with writes since the copy, and then the longer run. Members with a
 majority stay ready, and no copy gets an absent node's place. Both sides report the copy, and no advice erases the last
 copy of a write. A restore that exits with 0 has all writes of one history up to the time that it prints, and no
-other's. It refuses if two have overlapped, and each can be restored with a `--chain` that it names.
+other's. Without an option it has every client's write that was backed up, or else it refuses. Then each history can be
+restored with a `--chain` that it names, so no retention has deleted a write that its own history lacks.
 """
 import os
 import random
@@ -71,7 +75,7 @@ from harness import WaitTimeout, settings
 from rig.lab import Unavailable
 from rig.machine import CommandFailed
 from rig.simulation import world
-from rig.simulation.forming import clones, oracle, slips, stories
+from rig.simulation.forming import clones, oracle, shared_backups, slips, stories
 from rig.simulation.forming.site import BALLAST_MIB, RESERVE_MIB, Site
 from rig.simulation.healing.search import print_state
 from rig.simulation.lab import SimulatedLab
@@ -81,7 +85,8 @@ from rig.simulation.shape import Shape
 STORIES: dict[str, Callable[[Site], None]] = {story.__name__.replace("_", "-"): story for story in (
     stories.restore, stories.restore_plan, stories.lost_disk, stories.lost_majority, stories.grow,
     slips.slip_replace, slips.slip_volumes, slips.slip_plan, slips.slip_quorum_loss, slips.slip_lost_set,
-    clones.clone_single, clones.clone_member, clones.clone_cluster, clones.clone_backups, clones.clone_rollback)}
+    clones.clone_single, clones.clone_member, clones.clone_cluster, shared_backups.clone_backups,
+    shared_backups.clone_image, shared_backups.clone_rollback, shared_backups.clone_restores)}
 KINDS = [*STORIES, *BALLAST_MIB]
 NEED_NO_SPACE = ("lost-", "slip-", "clone-")
 
