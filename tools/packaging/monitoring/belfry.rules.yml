@@ -250,8 +250,8 @@ groups:
         for: 5m
         labels: {severity: warn}
         annotations:
-          summary: "The backup directory or bucket has {{ $value }} backups of another cluster, or of a cloned or rolled-back machine."
-          description: "Stop any restored copy or clone that writes there, and check that no node has lost its volume. Then move or delete them."
+          summary: "The backup directory or bucket has {{ $value }} backups with writes that this cluster lacks."
+          description: "They may have the newest data: check that no node has lost its volume or booted from an old image. Stop any restored copy or clone that writes there. Restore them into a copy before you prune them."
       - alert: BelfryRestoreOutgrown
         expr: "max by (namespace, cluster) (belfry_restore_fill_ratio) >= 0.8"
         for: 30m
