@@ -186,10 +186,11 @@ def test_the_accounts_of_the_last_release_keep_their_addresses():
 @pytest.mark.needs("history")
 def test_beside_nodes_of_the_last_release():
     with contextlib.closing(Cluster(3, "--partitions", "2", "--limits", "off", start=False)) as cluster:
-        new, old, _ = cluster.nodes
-        for node in cluster.nodes[1:]:
+        old, _, new = cluster.nodes
+        for node in cluster.nodes[:2]:
             node.binary = release_binary("0.8.0")
         cluster.start()
+        cluster.wait("the nodes know each other's versions", lambda: old.metric("belfry_upgrade_pending") == 0)
         root, account = administrator(new), id_of(sign_up(new, "ada" + UNICODE))
         assert id_of(login(old, "ada" + UNICODE)) == id_of(login(new, "ada" + ASCII)) == account
         assert [item["email_verified"] for item in root.items("/v1/users")] == [False, False]

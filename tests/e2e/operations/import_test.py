@@ -155,10 +155,11 @@ class Products(ImportTest):
         self.expect(sam.post("/api/user-login/", {"username": "sam", "password": "pw sam"}), 200)
 
         tasks[1]["title"] = tasks[3]["title"] = "changed there"
-        users[1]["is_active"] = False
         self.assertEqual(self.bring("remindme", dumpdata(users, tasks), status=1)["reminder"], {"same": 2, "changed": 1, "refused": 1})
         self.assertIn("refused: reminder 14: This record, or one that it refers to, was deleted in belfry", self.said)
         self.assertEqual([rita.get("/api/task-detail/%d/" % i).json.get("title") for i in (11, 12, 14)], ["changed here", "changed there", None])
+        users[1]["is_active"] = False  # which hides sam's public task
+        self.bring("remindme", dumpdata(users, tasks), status=1)
         wait_until("the token of a disabled account ends", lambda: sam.get("/api/task-list/").status == 403)
         self.expect(self.login("sam", "pw sam"), 403, "account_disabled")
         self.assertEqual(self.bring("remindme", dumpdata(users, tasks[:1]), "--prune")["reminder"], {"same": 1, "removed": 3})

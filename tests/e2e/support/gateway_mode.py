@@ -24,7 +24,7 @@ SUITES = """
     console_keys console_notifications openapi_texts push push_attention schedules group_views
     group_scripts incoming_webhooks link_previews lists out_of_bounds paused_webhooks
     queue_tenants tenant_control reminder_notices reminder_slips
-    address_proof credentials first_sign_in session_lifetimes sign_in_code
+    address_proof address_spellings credentials first_sign_in session_lifetimes sign_in_code
     tasks tenants text_files user_content verified_email viewers views waits webhooks ws""".split()
 
 # The tests of these suites that cannot run at a gateway, by reason.
@@ -36,6 +36,7 @@ LEFT_OUT: dict[str, str] = {
         queue_traps.test_beside_release""",
     "it runs release 0.2.0 in a cluster of its own": "jobs.test_beside_release",
     "it runs release 0.3.0 in a cluster of its own": "queue_tenants.test_beside_release",
+    "it runs release 0.8.0 in a cluster of its own": "address_spellings.test_beside_nodes",
     "they kill or drain a partition's leader or its majority, and a gateway is neither": """
         events.Three.test_a_node_without_the_others files.ThreeNodes.test_without_a_majority
         mail.Failures.test_a_node_that_leads_no_longer mail.Failures.test_each_mail_comes_once
