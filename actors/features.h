@@ -180,6 +180,8 @@ enum {
     GROUP_START_SINCE = 9,      /* a receive creates no group that would repeat finished jobs */
     TENANT_CHILD_SINCE = 9,     /* a full tenant's child is stored as a dead letter */
     BACKUP_LEDGER_SINCE = 9,    /* actors/system/backup_records.h */
+    CHECKPOINT_SINCE = 9,       /* a delivery has the progress that its own step has reported */
+    RECORD_TENANT_SINCE = 9,    /* the record of an erased job has its tenant's name */
     LEASE_ERROR_SINCE = 9,      /* a dead letter says that its last lease ended */
     WALL_BLOCKS_SINCE = 9,      /* a withheld wall takes no reactions, and a block changes its rights number */
     ENABLED_HEIR_SINCE = 9,     /* a disabled heir passes a community on */
