@@ -110,8 +110,8 @@ enum err list_users_query(struct query_context *ctx, const void *raw, struct rep
     }
     TRY(page_open(&page, ctx, in->limit, in->cursor));
     page_add_all(&page, TABLE_ACCOUNT, BYTES_NONE);
-    if (!CLUSTER_KNOWS(ctx->known,
-                       RECOVERY_RULES_SINCE)) { /* an older node would leave email_verified out of its part */
+    /* An older node would leave email_verified out of its part. */
+    if (!CLUSTER_KNOWS(ctx->known, RECOVERY_RULES_SINCE)) {
         page.runs_at_data = false;
     }
     enum err err = HAS(q) && !text_fold(in->q, &filter.needle) ? ERR_BAD_REQUEST : OK;

@@ -314,12 +314,23 @@ static void relay_ask(struct procedure *p, uint32_t service, void *raw)
         for (size_t i = 0; i < batches->commands.len; i++) {
             relay.sent |= 1U << batches->commands.list[i].partition;
         }
-    } else if (service != SERVICE_BATCH_SIZE) {
-        const struct parallel_commands *commands = raw;
-        assert_true(service == SERVICE_PARALLEL_COMMANDS && commands->op == RELAY_DELIVERED);
-        for (size_t i = 0; i < commands->len; i++) {
-            relay.erased |= 1U << ((const struct relay_delivered *)commands->list[i].in)->target;
-        }
+    } else {
+        assert_int_equal(service, SERVICE_BATCH_SIZE);
+    }
+}
+
+static void relay_command(struct procedure *p, uint8_t kind, uint8_t op, struct address address, const void *in,
+                          bool is_main)
+{
+    (void)p, (void)kind, (void)address, (void)is_main;
+    if (op == RELAY_DELIVERED) {
+        relay.erased |= 1U << ((const struct relay_delivered *)in)->target;
+        return;
+    }
+    assert_int_equal(op, OUTBOX_ERASE);
+    const struct bytes keys = ((const struct outbox_receipt *)in)->delivered;
+    for (size_t at = 0; at < keys.len; at += sizeof(struct outbox_key)) {
+        relay.erased |= 1U << outbox_key_prefix(bytes_of(keys.ptr + at, sizeof(struct outbox_key)));
     }
 }
 
@@ -333,7 +344,7 @@ static void relay_read(struct procedure *p, unsigned partition)
 static void test_the_relay_passes_over_targets_without_a_leader(void **state)
 {
     static const struct procedure_services services = {
-        .rows = relay_rows, .random = relay_random, .ask = relay_ask, .read = relay_read};
+        .rows = relay_rows, .random = relay_random, .ask = relay_ask, .read = relay_read, .command = relay_command};
     enum { FIRST = 1 << HOME, SECOND = 1 << AWAY, BOTH = FIRST | SECOND };
     static const struct {
         unsigned down, busy, acknowledged, sent;

@@ -94,6 +94,15 @@ def _operation(document: Schema, method: str, path: str) -> Operation:
     return operation
 
 
+def _without_deprecated(value: Any) -> Any:
+    """The last release may describe operations and members that today's binary has dropped."""
+    if not isinstance(value, dict):
+        return value
+    return {name: _without_deprecated(member) for name, member in value.items()
+            if not (isinstance(member, dict) and member.get("deprecated") is True)}
+
+
 def from_openapi(document: Schema) -> list[Operation]:
+    document = _without_deprecated(document)
     return [_operation(document, method, path)
             for path, item in document["paths"].items() for method in item if method != "parameters"]
