@@ -42,7 +42,7 @@ static struct bytes fold(struct arena *arena, struct bytes text)
 static enum err offer(struct suggestions *list, struct id account, struct bytes username)
 {
     struct suggestion new = {account, username, fold(list->ctx->arena, username)};
-    bool unwanted = id_eq(account, list->ctx->caller.account) || !bytes_start_with(new.folded, list->prefix);
+    bool unwanted = id_eq(account, list->ctx->caller.account) || !name_has_prefix(new.folded, list->prefix);
     for (size_t i = 0; i < list->len && !unwanted; i++) {
         unwanted = id_eq(list->best[i].account, account);
     }
@@ -115,10 +115,10 @@ static enum err take_partners(struct suggestions *list, struct rows *rows)
     if (!is_indexed) {
         return take_all(list, rows, TABLE_SPACE_DIRECT, take_space);
     }
-    struct walk walk = direct_partners(rows, list->ctx->arena, list->ctx->caller.account, list->prefix);
+    struct name_search search = direct_partners(rows, list->ctx->arena, list->ctx->caller.account, list->prefix);
     struct direct_member partner;
     enum err err = OK;
-    while (list->looked++ < LIMIT_SUGGEST_ROWS && (err = direct_partners_next(&walk, &partner)) == OK) {
+    while (list->looked++ < LIMIT_SUGGEST_ROWS && (err = direct_partners_next(&search, &partner)) == OK) {
         if (list->len == list->limit &&
             bytes_cmp(fold(list->ctx->arena, partner.username), list->best[list->len - 1].folded) > 0) {
             break;

@@ -209,16 +209,17 @@ enum err direct_index_reset(struct rows *rows)
 
 /* ---- queries ---- */
 
-struct walk direct_partners(struct rows *rows, struct arena *arena, struct id account, struct bytes prefix)
+struct name_search direct_partners(struct rows *rows, struct arena *arena, struct id account, struct bytes prefix)
 {
-    return walk_of(rows, TABLE_DIRECT_NAME, member_name_prefix(arena, account, 'u', prefix));
+    return name_search_of(rows, TABLE_DIRECT_NAME, member_name_prefix(arena, account, 'u', prefix), BYTES_NONE);
 }
 
-enum err direct_partners_next(struct walk *walk, struct direct_member *out)
+enum err direct_partners_next(struct name_search *search, struct direct_member *out)
 {
+    struct walk *walk = &search->walk;
     for (;;) {
-        struct bytes rest, state;
-        TRY(walk_next(walk, &rest, &out->username));
+        struct bytes state;
+        TRY(name_search_next(search, &out->username));
         struct bytes key = walk_key(walk);
         struct id space = last_id(key);
         out->account = last_id(bytes_of(key.ptr, key.len - sizeof space.b));

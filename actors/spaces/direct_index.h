@@ -6,6 +6,7 @@
 #define BELFRY_ACTORS_SPACES_DIRECT_INDEX_H
 
 #include "actors/shared/index_state.h"
+#include "actors/spaces/name_search.h"
 #include "actors/spaces/record.h"
 #include "node/base/walk.h"
 
@@ -34,8 +35,8 @@ enum err direct_index_reset(struct rows *rows) MUST_USE;
 /* ---- queries ---- */
 
 /* Walks through the users with this prefix who share a conversation with the account, by name and each once. */
-struct walk direct_partners(struct rows *rows, struct arena *arena, struct id account, struct bytes prefix);
+struct name_search direct_partners(struct rows *rows, struct arena *arena, struct id account, struct bytes prefix);
 /* Errors: ERR_NOT_FOUND at the end. */
-enum err direct_partners_next(struct walk *walk, struct direct_member *out) MUST_USE;
+enum err direct_partners_next(struct name_search *search, struct direct_member *out) MUST_USE;
 
 #endif

@@ -4,6 +4,7 @@
 #include "actors/auth/visibility.h"
 #include "actors/features.h"
 #include "actors/spaces/inner.h"
+#include "actors/spaces/name_search.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -93,12 +94,13 @@ enum err space_member_name(struct rows *rows, struct id space, struct id account
 enum err space_find_names(struct rows *rows, struct arena *arena, struct id space, struct bytes prefix, size_t most,
                           struct named_member *out, size_t *out_len)
 {
-    struct walk walk = walk_of(rows, TABLE_SPACE_NAME, member_name_prefix(arena, space, 'u', prefix));
-    struct bytes rest, value;
+    struct name_search search =
+        name_search_of(rows, TABLE_SPACE_NAME, member_name_prefix(arena, space, 'u', prefix), BYTES_NONE);
+    struct bytes value;
     enum err err = OK;
     *out_len = 0;
-    while (*out_len < most && (err = walk_next(&walk, &rest, &value)) == OK) {
-        struct bytes key = walk_key(&walk);
+    while (*out_len < most && (err = name_search_next(&search, &value)) == OK) {
+        struct bytes key = walk_key(&search.walk);
         struct member member;
         struct id id;
         memcpy(id.b, key.ptr + key.len - sizeof id.b, sizeof id.b);
@@ -189,8 +191,8 @@ static enum err add_item(struct member_page *page, const struct standing *member
 
 static bool matches(const struct member_page *page, char type, struct bytes name)
 {
-    return bytes_start_with(member_name_prefix(page->ctx->arena, page->space, type, name),
-                            type == 'u' ? page->by_username : page->by_nickname);
+    return name_search_covers(type == 'u' ? page->by_username : page->by_nickname,
+                              member_name_prefix(page->ctx->arena, page->space, type, name));
 }
 
 static enum err list_one(struct member_page *page, struct bytes key)
@@ -275,22 +277,15 @@ static enum err list_by_ids(struct member_page *page, struct bytes ids)
 /* Goes through the names below a prefix, behind the one that the cursor named. */
 static enum err list_below(struct member_page *page, struct bytes prefix, struct bytes after)
 {
-    struct walk walk = walk_of(page->rows, TABLE_SPACE_NAME, prefix);
-    struct bytes rest, value;
+    struct name_search search = name_search_of(page->rows, TABLE_SPACE_NAME, prefix, after);
+    struct bytes value;
     enum err err = OK;
-    if (bytes_start_with(after, prefix)) {
-        struct buf from = {0};
-        buf_add(&from, after.ptr + prefix.len, after.len - prefix.len);
-        buf_add_char(&from, 0);
-        walk_begin(&walk, buf_bytes(&from));
-        buf_free(&from);
-    }
-    while (!page->more && (err = walk_next(&walk, &rest, &value)) == OK) {
+    while (!page->more && (err = name_search_next(&search, &value)) == OK) {
         if (page->left == 0 || page->rows_left-- == 0) {
             page->more = true;
             return OK;
         }
-        page->last = arena_copy(page->ctx->arena, walk_key(&walk));
+        page->last = arena_copy(page->ctx->arena, walk_key(&search.walk));
         TRY(list_one(page, page->last));
     }
     return err == ERR_NOT_FOUND ? OK : err;
@@ -350,7 +345,7 @@ enum err member_list_query(struct query_context *ctx, const void *raw, struct re
     uint8_t stage = after.len > sizeof in->id ? after.ptr[sizeof in->id] : 'u';
     bool by_full_name = in->names && in->q.len > 0;
     bool behind = stage == 'n' || (stage == 'f' && by_full_name);
-    if (in->cursor.len > 0 && !behind && !bytes_start_with(after, page.by_username)) {
+    if (in->cursor.len > 0 && !behind && !name_search_covers(page.by_username, after)) {
         return ERR_INVALID_CURSOR;
     }
     TRY(behind ? OK : list_below(&page, page.by_username, after));

@@ -103,7 +103,7 @@ struct named_member {
     struct bytes username; /* borrows from the row */
     bool renamed;          /* since they joined */
 };
-/* Finds up to `most` members whose usernames begin with `prefix`, ignoring case, in the order of these names. */
+/* Finds up to `most` members whose usernames begin with `prefix` (name_search.h), in the order of these names. */
 enum err space_find_names(struct rows *rows, struct arena *arena, struct id space, struct bytes prefix, size_t most,
                           struct named_member *out, size_t *out_len) MUST_USE;
 /* Whether the community takes only emoji as reactions. Errors: ERR_NOT_FOUND, it is no community. */

@@ -224,6 +224,28 @@ def test_names_are_suggested_among_known_users(server, amy):
     assert [item["id"] for item in amy.items("/people?q=zor&limit=1")] == [partner.id]
 
 
+def test_plain_letters_find_names_with_accents(server, amy):
+    names = "gael2", "gabe", "Gaël", "gaëtan", "gäel", "Gæl", "Ĝaẹl", "gaf", "Élodie", "ελένη", "ẓed", "Łukasz"
+    users = [User(server, name) for name in names]
+    garden = Community(amy, *users)
+    partner, friend = User(server, "Gaèlle"), User(server, "Gàel")
+    partner.talk(amy)
+    befriend(amy, friend)
+
+    def members(q):
+        path = f"/spaces/{garden.id}/members?limit=1&q={quote(q)}"
+        pages = [amy.call(200, "GET", path)]
+        while pages[-1].get("next_cursor"):
+            pages.append(amy.call(200, "GET", f"{path}&cursor={pages[-1]['next_cursor']}"))
+        return [item["username"] for page in pages for item in page["items"]]
+
+    for q, found in {"gael": ["gael2", "Gaël", "gäel", "Gæl", "Ĝaẹl"], "GAË": ["Gaël", "gaëtan"], "elo": ["Élodie"],
+                     "z": ["ẓed"], "luk": ["Łukasz"], "ελ": ["ελένη"], "gaex": []}.items():
+        assert members(q) == found
+    assert [item["username"] for item in amy.items("/people?q=gael")] == [
+        "gael2", "Gaèlle", "Gaël", "Gàel", "gäel", "Gæl", "Ĝaẹl"]
+
+
 # ---- reactions ----
 
 def test_the_forms_of_an_emoji_are_one_reaction(garden, amy, ben, cat):
