@@ -34,8 +34,15 @@ static bool copy(const char *from, char *to, size_t cap)
     return text.len > 0 && snprintf(to, cap, "%.*s", (int)text.len, (const char *)text.ptr) < (int)cap;
 }
 
-/* Takes a line `name = value` of the file that the AWS tools use, too. Returns false if the value is too long. */
-static bool take_line(struct bytes line, struct s3_account *out)
+/* Text that was copied from a web page may bring a no-break space or curly quotation marks. */
+static bool is_decorated(struct bytes value)
+{
+    return (value.ptr[0] >= 0x80 || value.ptr[value.len - 1] >= 0x80) && config_value_warning(value) != NULL;
+}
+
+/* Takes a line `name = value` of the file that the AWS tools use, too. Returns what is wrong with the value, or
+ * NULL. */
+static const char *take_line(struct bytes line, struct s3_account *out)
 {
     struct bytes name = bytes_trim(bytes_cut(&line, '=')), value = config_value_read(line).text;
     const struct {
@@ -47,11 +54,14 @@ static bool take_line(struct bytes line, struct s3_account *out)
                    {"aws_session_token", out->token, sizeof out->token}};
     for (size_t i = 0; i < ARRAY_LEN(members); i++) {
         if (value.len > 0 && bytes_is_nocase(name, members[i].name)) {
-            return snprintf(members[i].to, members[i].cap, "%.*s", (int)value.len, (const char *)value.ptr) <
-                   (int)members[i].cap;
+            if (is_decorated(value)) {
+                return "begins or ends with an invisible character or a curly quotation mark";
+            }
+            int len = snprintf(members[i].to, members[i].cap, "%.*s", (int)value.len, (const char *)value.ptr);
+            return len < (int)members[i].cap ? NULL : "is too long";
         }
     }
-    return true;
+    return NULL;
 }
 
 /* Reads the lines of the section [default], or of the one that AWS_PROFILE names. Lines before any section count, too.
@@ -63,13 +73,13 @@ static enum err read_lines(const char *path, struct bytes text, struct s3_accoun
     struct bytes line;
     bool ours = true;
     for (unsigned number = 1; text_file_next_line(&text, &line); number++) {
+        const char *fault;
         line = bytes_trim(line);
         if (line.len > 0 && line.ptr[0] == '[') {
             line = bytes_of(line.ptr + 1, line.len - 1);
             ours = bytes_is(bytes_trim(bytes_cut(&line, ']')), wanted);
-        } else if (ours && !take_line(line, out)) {
-            (void)snprintf(why, cap, "the value in line %u of the S3 credentials file %.200s is too long", number,
-                           path);
+        } else if (ours && (fault = take_line(line, out)) != NULL) {
+            (void)snprintf(why, cap, "the value in line %u of the S3 credentials file %.200s %s", number, path, fault);
             return ERR_BAD_REQUEST;
         }
     }

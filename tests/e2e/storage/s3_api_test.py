@@ -218,6 +218,8 @@ def test_comments_and_quotation_marks_are_no_part_of_a_key(s3, tmp_path, secret)
     credentials.touch(0o600)
     credentials.write_text(f"aws_access_key_id = test  # note\naws_secret_access_key = {secret}\n")
     assert s3.names("--s3-credentials-file", credentials) == []
+    credentials.write_text(f"aws_access_key_id =\u00a0test\naws_secret_access_key = {secret}\n", "utf-8")
+    assert "an invisible character" in s3.backup(1, "--s3-credentials-file", credentials)
 
 
 @pytest.mark.parametrize("endpoint, cause", [("http://127.0.0.1:99999", "Port number"), ("http:/127.0.0.1", "begin")])
