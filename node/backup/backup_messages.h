@@ -23,13 +23,12 @@ enum backup_op {
     BACKUP_CLOSE,      /* close the snapshot */
     BACKUP_SIZE,       /* estimate the bytes of your rows and files */
     BACKUP_FILE,       /* send `len` bytes of `file`, from `at` on */
-    /* Since protocol 4. */
-    BACKUP_ENTRIES,   /* send the snapshot's log entries that you have, from `index` on, and the `size` of its rows */
-    BACKUP_FILE_LOG,  /* send its TABLE_FILE_LOG from `from` on; each value is the file's row, or empty */
-    BACKUP_PERIOD,    /* note the restorable period */
-    BACKUP_STANDBY,   /* the sender's writer is not the active one */
-    BACKUP_NEED_BASE, /* to the writer's own node: make a full backup */
-    /* Since protocol 5. Nothing waits for another node's answer to these. */
+    BACKUP_ENTRIES,    /* send the snapshot's log entries that you have, from `index` on, and the `size` of its rows */
+    BACKUP_FILE_LOG,   /* send its TABLE_FILE_LOG from `from` on; each value is the file's row, or empty */
+    BACKUP_PERIOD,     /* note the restorable period */
+    BACKUP_STANDBY,    /* the sender's writer is not the active one */
+    BACKUP_NEED_BASE,  /* to the writer's own node: make a full backup */
+    /* Nothing waits for another node's answer to these. */
     BACKUP_HEARTBEAT, /* the sender's writer makes progress (writer_election.h) */
     BACKUP_NEW_BASE,  /* the place may have a new base */
     BACKUP_ORDERS,    /* to the writer's own node: send struct writer_orders */
@@ -61,10 +60,10 @@ struct backup_ask {
     bool is_routine;           /* such requests never end, so they must not postpone a compaction */
     int64_t from_ms, until_ms; /* the restorable period */
     int64_t current_ms;        /* the increments have all that was acknowledged by then; 0: unknown */
-    /* Since protocol 5. BACKUP_STANDBY: the sender stops, and has waited for a cut since this cluster time.
+    /* BACKUP_STANDBY: the sender stops, and has waited for a cut since this cluster time.
      * BACKUP_PERIOD: the latest such request that was known before the last cut. */
     int64_t stop_ms;
-    /* Since protocol 8, in BACKUP_PERIOD (backup_branches.h). */
+    /* In BACKUP_PERIOD (backup_branches.h). */
     int64_t timeline; /* the writer's, plus 1; 0: unknown */
     int64_t foreign;  /* chains that the writer may not extend */
 };
@@ -98,7 +97,7 @@ struct backup_answer {
     bool is_last;          /* the partition has no further rows */
     bool is_deleted;       /* the file was deleted after `index` */
     int64_t size;
-    int64_t date_ms; /* BACKUP_SNAPSHOT: just after it was opened; 0 before protocol 4 */
+    int64_t date_ms; /* BACKUP_SNAPSHOT: just after it was opened */
 };
 
 extern const struct field backup_assignment_fields[], backup_ask_fields[], backup_replica_fields[],

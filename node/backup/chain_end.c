@@ -14,7 +14,7 @@
 #include "storage/disk.h"
 
 enum {
-    /* Between listings of S3: an announcement may be lost, and release 0.4.0 sends none. */
+    /* Between listings of S3: an announcement may be lost. */
     LIST_MS_MIN = 60000,
     LIST_INTERVALS = 20,
     /* An audit lists the whole chain, so the time between two grows by this much with each increment. */

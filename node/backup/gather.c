@@ -239,9 +239,6 @@ int64_t gather_cut_ms(const struct gather *gather)
 {
     int64_t cut_ms = 0;
     for (unsigned p = 0; p < gather->options.partitions; p++) {
-        if (gather->sources[p].replica != 0 && gather->sources[p].date_ms == 0) {
-            return 0;
-        }
         cut_ms = MAX(cut_ms, gather->sources[p].date_ms);
     }
     return cut_ms;

@@ -22,7 +22,7 @@ void gather_free(struct gather *gather);
  * -1: unknown. Errors: ERR_NO_QUORUM (no reachable node holds some partition, and the backup may not be partial). */
 enum err gather_begin(struct gather *gather, struct backup_manifest *manifest, struct backup_cut *out_cut,
                       int64_t *out_behind_ms) MUST_USE;
-/* After gather_begin: the snapshots have no write from after this date. 0: a source's release does not tell. */
+/* After gather_begin: the snapshots have no write from after this date. */
 int64_t gather_cut_ms(const struct gather *gather);
 /* After gather_begin: whether only ticks and Raft's own entries lie between that cut and this one. */
 bool gather_is_idle(struct gather *gather, const struct state_partition *earlier);

@@ -163,10 +163,6 @@ static enum err cut_and_store(struct increment_writer *writer, struct gather *ga
     TRY(gather_begin(gather, next, &cut, &behind_ms));
     writer->cut_ms = gather_cut_ms(gather);
     writer->cut_boot_ms = now_ms();
-    if (writer->cut_ms == 0) {
-        (void)snprintf(writer->why, sizeof writer->why, "no increment was made: some nodes run an older release");
-        return ERR_NOT_IMPLEMENTED;
-    }
     if (!is_required(writer, next, cut.doubt) &&
         gather_is_idle(gather, end->idle != NULL ? end->idle : end->head.books)) {
         free(end->idle);
