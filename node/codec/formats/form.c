@@ -89,6 +89,11 @@ enum err form_decode_json(struct bytes body, struct arena *arena, struct form *o
     json_error_t why;
     json_t *json = json_parse(body, JSON_ALLOW_NUL, &why);
     *out = (struct form){0};
+    if (json == NULL && json_error_code(&why) == json_error_stack_overflow) {
+        _Static_assert(JSON_PARSER_MAX_DEPTH == 2048, "the text names it");
+        *out_why = "The JSON is nested too deeply: at most 2048 levels";
+        return ERR_INVALID_JSON;
+    }
     if (json == NULL) {
         char text[256];
         (void)snprintf(text, sizeof text, "%s: line %d column %d", why.text, why.line, why.column);

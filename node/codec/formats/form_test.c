@@ -48,6 +48,10 @@ static void test_json_broken_says_why(void **state)
     }
     struct form form;
     const char *why = NULL;
+    char deep[3000];
+    memset(deep, '[', sizeof deep);
+    assert_int_equal(form_decode_json(bytes_of(deep, sizeof deep), &arena, &form, &why), ERR_INVALID_JSON);
+    assert_string_equal(why, "The JSON is nested too deeply: at most 2048 levels");
     assert_int_equal(form_decode_json(BYTES_LIT("[{\"a\":1}]"), &arena, &form, &why), OK);
     assert_int_equal(form.len, 0);
     arena_close(&arena);
