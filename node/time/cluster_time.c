@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "node/base/bytes.h"
 #include "node/base/limits.h"
@@ -11,6 +12,7 @@ enum {
     PAUSE_MS = 1000,     /* after a longer gap the boot clock may have jumped, so the others are asked */
     BELIEVED_MS = 60000, /* a longer pause of the boot clock does not count: as if the node had been off */
     LATE_MS = 1500,      /* a node that is behind by more is late; a jump that nobody notices is shorter */
+    AHEAD_MS = 250,      /* a smaller lead may be due to the delays of messages */
     WAIT_MS = 500,       /* for voters beyond the majority, when all begin anew */
     SEEN_EVERY_MS = 20,  /* how often the node notes that there was no pause */
     SILENCE_MS = 3000    /* older words do not count */
@@ -25,6 +27,7 @@ struct peer {
     int64_t low, high; /* the peer's base is between them */
     int64_t lost_ms, ahead_ms;
     bool known, agreed, logged;
+    bool is_left_out; /* this node has continued with a majority without it, and it has not taken that time yet */
 };
 
 struct cluster_time {
@@ -107,6 +110,11 @@ static bool counts(const struct cluster_time *time, const struct peer *peer)
            is_voter(time, peer->replica);
 }
 
+static bool is_ahead(const struct cluster_time *time, const struct peer *peer)
+{
+    return peer->low - time->base > AHEAD_MS;
+}
+
 /* No other node has agreed. So a majority continues from the latest time that it knows. Only nodes count that know when
  * time was last lost. */
 static void agree_anew(struct cluster_time *time)
@@ -124,7 +132,7 @@ static void agree_anew(struct cluster_time *time)
         }
     }
     if (time->known && time->logged) {
-        time->lost_ms = time->seen_ms + time->base;
+        time->lost_ms = MAX(time->seen_ms + time->base, time->lost_ms + 1);
     }
 }
 
@@ -147,7 +155,9 @@ static void keep_up(struct cluster_time *time, const struct peer *const *others,
     for (size_t i = 0; i < len; i++) {
         low[i + 1] = others[i]->low;
         high[i + 1] = others[i]->high;
-        latest = others[i]->low > latest ? others[i]->low : latest;
+        if (!others[i]->is_left_out) {
+            latest = MAX(latest, others[i]->low);
+        }
     }
     if (len == 1 && !is_voter(time, time->replica)) { /* as the lower of two, it would never catch up */
         low[0] = low[1];
@@ -178,20 +188,31 @@ static void look_at_boot_clock(struct cluster_time *time, int64_t boot_ms)
     time->seen_ms = boot_ms > time->seen_ms ? boot_ms : time->seen_ms;
 }
 
+/* The outage that the peer's time counts as following. A node can have continued from its own log, unnoticed by the
+ * majority. It is then ahead, and has the later lost_ms. Both sides ignore that number, so the middle value decides. */
+static int64_t lost_ms_of(const struct cluster_time *time, const struct peer *peer)
+{
+    const bool is_ignored = peer->lost_ms > time->lost_ms ? peer->is_left_out : !is_ahead(time, peer);
+    return time->agreed && is_ignored ? time->lost_ms : peer->lost_ms;
+}
+
 /* Lists the peers that have agreed since time was last lost. Counts in *out_heard all that have answered. */
 static size_t list_others(struct cluster_time *time, const struct peer **others, size_t *out_heard)
 {
     size_t len = 0;
     int64_t lost_ms = time->agreed ? time->lost_ms : 0;
     for (size_t i = 0; i < time->len; i++) {
-        const struct peer *peer = &time->peers[i];
-        if (counts(time, peer)) {
-            ++*out_heard;
-            if (peer->agreed && peer->lost_ms >= lost_ms) {
-                len = peer->lost_ms > lost_ms ? 0 : len;
-                lost_ms = peer->lost_ms;
-                others[len++] = peer;
-            }
+        struct peer *peer = &time->peers[i];
+        *out_heard += counts(time, peer);
+        if (!counts(time, peer) || !peer->agreed) {
+            continue;
+        }
+        peer->is_left_out = peer->is_left_out && is_ahead(time, peer);
+        const int64_t peer_lost_ms = lost_ms_of(time, peer);
+        if (peer_lost_ms >= lost_ms) {
+            len = peer_lost_ms > lost_ms ? 0 : len;
+            lost_ms = peer_lost_ms;
+            others[len++] = peer;
         }
     }
     if (len > 0 && lost_ms > time->lost_ms) { /* the others continued from their logs without this node */
@@ -199,6 +220,14 @@ static size_t list_others(struct cluster_time *time, const struct peer **others,
         time->lost_ms = lost_ms;
     }
     return len;
+}
+
+static void note_left_out(struct cluster_time *time)
+{
+    for (size_t i = 0; i < time->len && time->agreed && time->majority; i++) {
+        struct peer *peer = &time->peers[i];
+        peer->is_left_out = peer->is_left_out || !counts(time, peer) || !peer->agreed;
+    }
 }
 
 /* The caller holds the lock. */
@@ -211,17 +240,19 @@ static void update(struct cluster_time *time, int64_t boot_ms)
     time->majority = heard > time->voters_len / 2;
     time->majority_ms = time->majority ? time->majority_ms : boot_ms;
     bool all = heard >= time->voters_len || boot_ms - time->majority_ms >= WAIT_MS;
+    bool may_begin = time->majority && all && is_voter(time, time->replica); /* no voter would hear a learner */
     if (time->agreed) {
         if (time->majority) {
             keep_up(time, others, len);
         }
     } else if (len > 0) {
         follow(time, others, len);
-    } else if (time->majority && all) {
+    } else if (may_begin) {
         agree_anew(time);
     }
-    time->agreed = time->agreed || (time->majority && time->known && (all || len > 0));
+    time->agreed = time->agreed || (time->majority && time->known && (may_begin || len > 0));
     time->logged = time->logged && !time->agreed;
+    note_left_out(time);
     atomic_store(&time->shown_base, time->base);
     atomic_store(&time->shown, time->agreed);
 }
@@ -261,16 +292,18 @@ static struct peer *find(struct cluster_time *time, uint64_t replica)
 static struct peer *find_or_add(struct cluster_time *time, uint64_t replica)
 {
     struct peer *peer = find(time, replica);
-    if (peer == NULL && time->len < LIMIT_PEERS) {
+    if (peer != NULL) {
+        return peer;
+    }
+    if (time->len < LIMIT_PEERS) {
         peer = &time->peers[time->len++];
-        *peer = (struct peer){.replica = replica};
-    } else if (peer == NULL) {
+    } else {
         peer = &time->peers[0];
         for (size_t i = 1; i < time->len; i++) {
             peer = time->peers[i].heard_ms < peer->heard_ms ? &time->peers[i] : peer;
         }
-        *peer = (struct peer){.replica = replica};
     }
+    *peer = (struct peer){.replica = replica, .is_left_out = time->agreed && time->majority};
     return peer;
 }
 

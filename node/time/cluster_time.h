@@ -8,10 +8,13 @@
  *   So a fast boot clock moves nobody else.
  * - A node that is more than a second behind any of them was halted or cut off. It follows at once, because clocks lose
  *   time and do not gain any.
+ * - But a majority has granted leases by its time, so it follows no node without which it has continued. When that
+ *   node returns, it counts only for the middle value, until it has taken the majority's time.
  * - A node is sure while a majority of the voters answers it. After a start, and after a pause of a second, in which
  *   its boot clock may have jumped, it stamps nothing until a majority has answered.
  * - If no node is sure (after a full stop), a majority continues from the latest time that any of them knows. The time
- *   in which no node ran does not count then, except where machines stayed on: their boot clocks know it.
+ *   in which no node ran does not count then, except where machines stayed on: their boot clocks know it. A learner
+ *   has no part in that, and waits for a voter that is sure.
  *
  * The caller supplies the clock: boot_ms is this node's boot clock. Any thread. */
 #ifndef BELFRY_CLUSTER_TIME_H
@@ -64,7 +67,7 @@ bool cluster_time_is_agreed(struct cluster_time *time, int64_t boot_ms);
 /* Whether that node has agreed too, as far as this one has heard. */
 bool cluster_time_agrees_at(struct cluster_time *time, uint64_t replica);
 /* The last time at which the cluster continued from its logs, because nobody could know how long it had stood still.
- * Since then dates are late. 0: never. */
+ * Since then dates are late. Each outage raises it, even if the time is not that far yet. 0: never. */
 int64_t cluster_time_lost_ms(struct cluster_time *time);
 /* Fills in the wall clocks of the voters that are sure, this node's among them. Returns their number. */
 size_t cluster_time_walls(struct cluster_time *time, int64_t wall_ms, int64_t boot_ms, struct clock_view *out,

@@ -461,10 +461,175 @@ static void test_a_learner_of_one_voter_catches_up(void **state)
     cluster_time_free(time);
 }
 
+/* ---- a node returns to a majority that has continued ---- */
+
+/* All boot clocks show `boot_ms`, but that of the last node, which returns, gains `ppm`. Messages take no time. */
+struct script {
+    struct cluster_time *times[NODES]; /* NULL: the node is down */
+    unsigned len, voters;              /* the first nodes are the voters */
+    int64_t boot_ms, ppm;
+    bool is_mute, is_deaf; /* the last node */
+};
+
+static int64_t script_boot_ms(const struct script *script, unsigned n)
+{
+    return script->boot_ms + (n == script->len - 1 ? script->boot_ms * script->ppm / 1000000 : 0);
+}
+
+static int64_t script_now(const struct script *script, unsigned n)
+{
+    return cluster_time_now(script->times[n], script_boot_ms(script, n));
+}
+
+static void script_start(struct script *script, unsigned n, int64_t logged_ms)
+{
+    cluster_time_free(script->times[n]);
+    script->times[n] = cluster_time_new(n + 1, logged_ms, 0, 0, script_boot_ms(script, n));
+}
+
+static void script_send(struct script *script, unsigned from, unsigned to)
+{
+    const unsigned last = script->len - 1;
+    struct clock_word word;
+    if (from != to && script->times[from] != NULL && script->times[to] != NULL && !(from == last && script->is_mute) &&
+        !(to == last && script->is_deaf)) {
+        cluster_time_say(script->times[from], to + 1, 0, script_boot_ms(script, from), &word);
+        cluster_time_hear(script->times[to], from + 1, &word, script_boot_ms(script, to));
+    }
+}
+
+static void script_step(struct script *script, int64_t ms)
+{
+    static const uint64_t voters[NODES] = {1, 2, 3, 4, 5};
+    script->boot_ms += ms;
+    for (unsigned n = 0; n < script->len; n++) {
+        if (script->times[n] != NULL) {
+            cluster_time_set_voters(script->times[n], voters, script->voters, script_boot_ms(script, n));
+        }
+    }
+}
+
+/* The last node speaks first, before it can have heard the others. */
+static void script_run(struct script *script, int64_t ms)
+{
+    const int64_t step_ms = ms > MINUTE_MS ? 900 : SAY_MS;
+    for (int64_t until_ms = script->boot_ms + ms; script->boot_ms < until_ms;) {
+        script_step(script, step_ms);
+        for (unsigned i = script->len * script->len; i-- > 0;) {
+            script_send(script, i / script->len, i % script->len);
+        }
+    }
+}
+
+/* The last node becomes a voter, and its links work. It must take the others' time, and not they its. */
+static void script_check_return(struct script *script)
+{
+    const unsigned last = script->len - 1;
+    const int64_t base = script_now(script, 0) - script->boot_ms;
+    assert_true(cluster_time_is_agreed(script->times[0], script->boot_ms));
+    script->is_mute = script->is_deaf = false;
+    script->voters = script->len;
+    for (int round = 0; round < 50; round++) {
+        script_run(script, SAY_MS);
+        for (unsigned n = 0; n < last; n++) {
+            assert_in_range(llabs(script_now(script, n) - script->boot_ms - base), 0, 5);
+        }
+    }
+    assert_in_range(llabs(script_now(script, last) - script->boot_ms - base), 0, 5);
+    for (unsigned n = script->len; n-- > 0;) {
+        assert_true(cluster_time_is_agreed(script->times[n], script_boot_ms(script, n)));
+        assert_int_equal(cluster_time_lost_ms(script->times[n]), cluster_time_lost_ms(script->times[0]));
+        cluster_time_free(script->times[n]);
+    }
+}
+
+static const int64_t outages_ms[] = {1000, 5500, 3LL * HOUR_MS};
+
+/* The last node has started from its log, and has counted the time in which the others were off. */
+static void script_outage(struct script *script, int64_t outage_ms)
+{
+    script_start(script, script->len - 1, began_ms);
+    script_run(script, outage_ms);
+    for (unsigned n = 0; n < script->len - 1; n++) {
+        script_start(script, n, began_ms);
+    }
+    script_step(script, SAY_MS);
+}
+
+/* The last node hears the others before they agree, but they get no answer from it. */
+static void script_ask_all(struct script *script)
+{
+    for (unsigned n = 0; n < script->len - 1; n++) {
+        script_send(script, script->len - 1, n);
+        script_send(script, n, script->len - 1);
+    }
+}
+
+static void test_a_promoted_learner_does_not_move_the_time(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(outages_ms); i++) {
+        struct script script = {.len = 5, .voters = 4, .boot_ms = 1000};
+        script_outage(&script, outages_ms[i]);
+        script_ask_all(&script);
+        assert_false(cluster_time_is_agreed(script.times[4], script.boot_ms)); /* it may lead another partition */
+        script_run(&script, 2000);
+        assert_in_range(llabs(script_now(&script, 4) - script_now(&script, 0)), 0, 5);
+        script_check_return(&script);
+    }
+}
+
+static void test_a_voter_that_was_cut_off_does_not_move_the_time(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 4 * ARRAY_LEN(outages_ms); i++) {
+        const unsigned len = i % 2 == 0 ? 3 : 5;
+        struct script script = {.len = len, .voters = len, .boot_ms = 1000};
+        script_outage(&script, outages_ms[i / 4]);
+        if (i % 4 >= 2) { /* it then continues from its own log too */
+            script_ask_all(&script);
+        }
+        script.is_mute = script.is_deaf = true;
+        script_run(&script, 5000);
+        script_check_return(&script);
+    }
+}
+
+static void test_a_fast_clock_that_was_cut_off_does_not_move_the_time(void **state)
+{
+    (void)state;
+    struct script script = {.len = 3, .voters = 3, .boot_ms = 1000, .ppm = 200};
+    script_outage(&script, SAY_MS);
+    script_run(&script, 2000);
+    script.is_mute = script.is_deaf = true;
+    script_run(&script, 5LL * HOUR_MS);
+    assert_true(script_now(&script, 2) - script_now(&script, 0) > 3000);
+    script.is_mute = false; /* the others hear it first, as an answer to an old question */
+    script_run(&script, SAY_MS);
+    assert_true(script_now(&script, 2) - script_now(&script, 0) > 3000);
+    script_check_return(&script);
+}
+
+/* The dates follow the wall clocks after an outage only if that number rises. */
+static void test_each_outage_raises_lost_ms(void **state)
+{
+    const uint64_t voter = 1;
+    struct cluster_time *time = cluster_time_new(voter, began_ms, 0, began_ms + HOUR_MS, 1000);
+    (void)state;
+    cluster_time_set_voters(time, &voter, 1, 1000);
+    assert_true(cluster_time_lost_ms(time) > began_ms + HOUR_MS);
+    cluster_time_free(time);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_minority_is_struck),
-                                       cmocka_unit_test(test_anybody_is_struck), cmocka_unit_test(test_faults_are_long),
-                                       cmocka_unit_test(test_a_learner_of_one_voter_catches_up)};
+                                       cmocka_unit_test(test_anybody_is_struck),
+                                       cmocka_unit_test(test_faults_are_long),
+                                       cmocka_unit_test(test_a_learner_of_one_voter_catches_up),
+                                       cmocka_unit_test(test_a_promoted_learner_does_not_move_the_time),
+                                       cmocka_unit_test(test_a_voter_that_was_cut_off_does_not_move_the_time),
+                                       cmocka_unit_test(test_a_fast_clock_that_was_cut_off_does_not_move_the_time),
+                                       cmocka_unit_test(test_each_outage_raises_lost_ms)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
