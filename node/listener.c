@@ -1,8 +1,5 @@
 #include "node/listener.h"
 
-#include <signal.h>
-#include <unistd.h>
-
 #include "actors/system/skips.h"
 #include "node/core/metrics.h"
 #include "node/core/module.h"
@@ -68,17 +65,6 @@ static void replaced(struct partition *partition)
     watch_wake_all(node);
 }
 
-/* In a cluster the node stops and begins anew (node/data/rejoin.h). */
-static void damaged(struct node *node)
-{
-    struct raft_group_members members;
-    members_list(node->members, &members);
-    if (node->config.join[0] != 0 && members.len > 2 && rejoin_want_restart()) {
-        log_text(node->log, LOG_ERROR, "corruption detected: restarting the node", "%s", node->config.data);
-        (void)kill(getpid(), SIGTERM);
-    }
-}
-
 static bool brings(struct partition *partition, struct id id, bool busy)
 {
     return waits_foretell(partition->home, id, partition->number, busy);
@@ -90,7 +76,7 @@ static void shown(struct node *node)
     remote_watch_shown(node);
 }
 
-const struct partition_listener node_listener = {carried_out, replaced, brings, damaged, preloads_note};
+const struct partition_listener node_listener = {carried_out, replaced, brings, rejoin_after_damage, preloads_note};
 
 enum err listener_apply(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {

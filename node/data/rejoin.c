@@ -12,6 +12,7 @@
 #include "node/base/executable.h"
 #include "node/core/module.h"
 #include "node/core/sealed.h"
+#include "node/membership/members.h"
 #include "node/peers/peers.h"
 #include "storage/disk_names.h"
 
@@ -135,11 +136,27 @@ static void keep_asking(struct node *node)
     }
 }
 
+static atomic_bool has_met_damage;
+
+void rejoin_after_damage(struct node *node)
+{
+    struct raft_group_members members;
+    atomic_store(&has_met_damage, true);
+    members_list(node->members, &members);
+    if (node->config.join[0] != 0 && members.len > 2 && rejoin_want_restart()) {
+        log_text(node->log, LOG_ERROR, "corruption detected: restarting the node", "%s", node->config.data);
+        (void)kill(getpid(), SIGTERM);
+    }
+}
+
 /* The start asks once more before it touches the data. */
 static void restart_if_possible(struct node_worker *worker)
 {
     struct node *node = worker->node;
     struct asking *asking = module_state(node, &rejoin_module);
+    if (atomic_load(&has_met_damage) && !atomic_load(&node->leaving)) { /* soon after a start, no members were known */
+        rejoin_after_damage(node);
+    }
     if (asking != NULL && atomic_load(&asking->found) && !atomic_load(&node->leaving) && rejoin_want_restart()) {
         log_text(node->log, LOG_WARN, "the other nodes have a majority: restarting to recover from them", "%s",
                  node->config.data);

@@ -13,6 +13,8 @@
 #include "node/core/config.h"
 #include "node/core/identity.h"
 
+struct node;
+
 /* Asks the addresses of --join. Waits only a few seconds for an answer. */
 bool rejoin_is_possible(const struct config *config, struct log *log, const struct identity *identity);
 /* Whether this node has started with corrupt data, and still asks. It restarts when it may rejoin. Any thread. */
@@ -25,6 +27,9 @@ enum err rejoin_discard(const char *data) MUST_USE;
  */
 void rejoin_restart(void);
 
+/* A running node has met corruption. If it has at least two peers, it restarts, and the start then finds the corruption
+ * and rejoins. Any thread. */
+void rejoin_after_damage(struct node *node);
 /* Has the process restart when its node has stopped. Returns false if that was asked before. Any thread. */
 bool rejoin_want_restart(void);
 bool rejoin_is_restart_wanted(void);
