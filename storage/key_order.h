@@ -29,4 +29,32 @@ static inline int key_order(struct bytes a, struct bytes b)
     return (a.len > b.len) - (a.len < b.len);
 }
 
+/* The bytes with which both keys begin. */
+static inline struct bytes key_shared_prefix(struct bytes a, struct bytes b)
+{
+    const size_t shorter = a.len < b.len ? a.len : b.len, word = sizeof(uint64_t);
+    size_t len = 0;
+    while (len + word <= shorter && get_le(a.ptr + len, word) == get_le(b.ptr + len, word)) {
+        len += word;
+    }
+    while (len < shorter && a.ptr[len] == b.ptr[len]) {
+        len++;
+    }
+    return bytes_of(a.ptr, len);
+}
+
+/* Whether the key begins with the prefix, or would after a flip of one bit. */
+static inline bool key_is_near(struct bytes key, struct bytes prefix)
+{
+    if (key.len < prefix.len) {
+        return false;
+    }
+    const size_t at = key_shared_prefix(key, prefix).len;
+    if (at == prefix.len) {
+        return true;
+    }
+    const unsigned flips = key.ptr[at] ^ prefix.ptr[at];
+    return (flips & (flips - 1)) == 0 && memcmp(key.ptr + at + 1, prefix.ptr + at + 1, prefix.len - at - 1) == 0;
+}
+
 #endif

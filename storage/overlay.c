@@ -431,6 +431,11 @@ bool overlay_get(const struct overlay *overlay, uint64_t step, struct bytes key,
     return false;
 }
 
+bool overlay_row_is_stored(struct overlay_row row)
+{
+    return ((const struct overlay_item *)(const void *)(row.key.ptr - offsetof(struct overlay_item, key)))->is_stored;
+}
+
 bool overlay_erases_stored(const struct overlay *overlay, uint8_t table)
 {
     return atomic_load_explicit(&overlay->erases_stored[table], memory_order_relaxed);

@@ -47,6 +47,8 @@ enum err overlay_each(const struct overlay *overlay, overlay_visit *each, void *
 
 /* The row with that key. False: it was not changed up to that step. */
 bool overlay_get(const struct overlay *overlay, uint64_t step, struct bytes key, struct overlay_row *out);
+/* Whether LMDB has the key of a row that this module has returned (overlay_put). */
+bool overlay_row_is_stored(struct overlay_row row);
 /* False if no row that LMDB has in this table is erased. */
 bool overlay_erases_stored(const struct overlay *overlay, uint8_t table);
 

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "storage/key_order.h"
 #include "storage/lmdb_page.h"
-#include "storage/state_inner.h"
+#include "storage/state_search.h"
 
 enum { KNOWN_SLOTS = 4096, RECENT_LEAVES = 8 };
 enum { AHEAD_AFTER = 6 /* attempts; a single row needs fewer */, AHEAD_DOUBLINGS = 6, AHEAD_VALUE_PAGES = 32 };
@@ -75,21 +76,29 @@ static void read_ahead(struct page_guard *guard, const uint8_t *page, unsigned m
     guard->ahead = 0;
 }
 
-/* The overflow pages of a leaf's row, if the read would return that row. */
-static bool need_value(struct page_guard *guard, const uint8_t *leaf, unsigned i, struct bytes key, enum way way)
+/* A row of a leaf. Past either end of the tree, or in a corrupt one, it has no leaf. */
+struct leaf_row {
+    const uint8_t *leaf;
+    unsigned index;
+};
+
+static struct bytes key_of(struct leaf_row row)
 {
-    struct page_run run = value_pages(leaf, i);
-    if (!is_in_file(guard, run)) {
+    return row.leaf == NULL ? BYTES_NONE : key_at(row.leaf, row.index);
+}
+
+static bool is_large(const struct page_guard *guard, struct leaf_row row)
+{
+    return row.leaf != NULL && is_in_file(guard, value_pages(row.leaf, row.index));
+}
+
+/* The row's overflow pages. */
+static bool need_value(struct page_guard *guard, struct leaf_row row)
+{
+    if (!is_large(guard, row) || need(guard, value_pages(row.leaf, row.index))) {
         return true;
     }
-    struct bytes found = key_at(leaf, i);
-    bool is_wanted = way == WAY_GET
-                         ? bytes_eq(found, key)
-                         : found.len >= ROW_PREFIX_BYTES && memcmp(found.ptr, key.ptr, ROW_PREFIX_BYTES) == 0;
-    if (!is_wanted || need(guard, run)) {
-        return true;
-    }
-    read_ahead(guard, leaf, i);
+    read_ahead(guard, row.leaf, row.index);
     return false;
 }
 
@@ -124,15 +133,47 @@ static bool descend(struct page_guard *guard, uint64_t number, struct bytes key,
     return true;
 }
 
-/* A seek that goes beyond the end of its leaf. `returns`: it may return the nearest row there. */
-static bool need_neighbour(struct page_guard *guard, uint64_t subtree, struct bytes key, enum way way, bool returns)
+/* Finds the row with this index in the key's leaf, or in the adjacent leaf if the index lies outside. */
+static bool need_leaf_row(struct page_guard *guard, struct bytes key, const uint8_t *leaf, int index,
+                          struct leaf_row *out)
 {
+    const int count = (int)key_count(leaf);
     struct place place;
-    if (!descend(guard, subtree, key, &place)) { /* the key lies outside, so this follows the subtree's near edge */
+    *out = (struct leaf_row){0};
+    if (index >= 0 && index < count) {
+        *out = (struct leaf_row){leaf, (unsigned)index};
+        return true;
+    }
+    /* The key lies outside the subtree, so the second descent follows its near edge. */
+    if (!descend(guard, guard->tree.root, key, &place) ||
+        !descend(guard, index < 0 ? place.left : place.right, key, &place)) {
         return false;
     }
-    return place.leaf == NULL || !returns ||
-           need_value(guard, place.leaf, way == WAY_BEFORE ? key_count(place.leaf) - 1 : 0, key, way);
+    if (place.leaf != NULL) {
+        const int other_count = (int)key_count(place.leaf);
+        index = index < 0 ? MAX(other_count + index, 0) : MIN(index - count, other_count - 1);
+        *out = (struct leaf_row){place.leaf, (unsigned)index};
+    }
+    return true;
+}
+
+/* What state_confirm_miss reads of a neighbour: its value, or else the key of the row at `outer`. */
+static bool need_neighbour(struct page_guard *guard, struct bytes key, struct leaf_row row, const uint8_t *leaf,
+                           int outer)
+{
+    if (!is_large(guard, row) || key_is_near(key_of(row), key)) {
+        return need_value(guard, row);
+    }
+    return need_leaf_row(guard, key, leaf, outer, &row);
+}
+
+/* As state_seek: the row that it finds, and the one on the other side of the key. */
+static bool need_seek(struct page_guard *guard, struct bytes key, struct leaf_row found, struct leaf_row behind)
+{
+    const bool reads_found = is_large(guard, found) && state_may_matter(key_of(found), key, key_of(behind));
+    const bool has_found = !reads_found || need_value(guard, found);
+    const bool reads_behind = is_large(guard, behind) && state_may_hide_rows(key_of(behind), key, key_of(found));
+    return (!reads_behind || need_value(guard, behind)) && has_found;
 }
 
 static void forget_leaves(struct page_guard *guard)
@@ -167,16 +208,22 @@ static bool need_row(struct page_guard *guard, struct bytes key, enum way way)
     if (place.leaf == NULL) {
         return true;
     }
-    unsigned i = search(place.leaf, 0, key, false);
-    bool is_beyond = i == key_count(place.leaf);
-    /* To find the row before a key, LMDB first goes to the row from that key on. */
-    if (is_beyond && way != WAY_GET && !need_neighbour(guard, place.right, key, way, way == WAY_FROM)) {
+    const int i = (int)search(place.leaf, 0, key, false);
+    struct leaf_row before, after;
+    if (!need_leaf_row(guard, key, place.leaf, i, &after)) {
         return false;
     }
-    if (way != WAY_BEFORE) {
-        return is_beyond || need_value(guard, place.leaf, i, key, way);
+    if (way != WAY_BEFORE && bytes_eq(key_of(after), key)) {
+        return need_value(guard, after);
     }
-    return i > 0 ? need_value(guard, place.leaf, i - 1, key, way) : need_neighbour(guard, place.left, key, way, true);
+    if (!need_leaf_row(guard, key, place.leaf, i - 1, &before)) {
+        return false;
+    }
+    if (way != WAY_GET) {
+        return way == WAY_FROM ? need_seek(guard, key, after, before) : need_seek(guard, key, before, after);
+    }
+    const bool has_before = need_neighbour(guard, key, before, place.leaf, i - 2);
+    return need_neighbour(guard, key, after, place.leaf, i + 1) && has_before;
 }
 
 /* ---- rows ---- */

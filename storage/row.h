@@ -26,16 +26,30 @@ enum {
     ROW_SLOTS = 0xFFFF /* prefix of the row that says which slots are live */
 };
 
+static inline uint64_t row_key_hash_in_second_slot(struct bytes key)
+{
+    uint8_t plain[ROW_KEY_MAX];
+    memcpy(plain, key.ptr, key.len);
+    plain[0] &= 0x7F;
+    return XXH3_64bits(plain, key.len);
+}
+
+/* The seed of the row's sum; the same in either slot. */
+static inline uint64_t row_key_hash(struct bytes key)
+{
+    const bool has_slot_bit = key.len > 0 && key.len <= ROW_KEY_MAX && (key.ptr[0] & 0x80) != 0;
+    return has_slot_bit ? row_key_hash_in_second_slot(key) : XXH3_64bits(key.ptr, key.len);
+}
+
+static inline uint64_t row_sum_from(uint64_t key_hash, struct bytes value)
+{
+    return XXH3_64bits_withSeed(value.ptr, value.len, key_hash);
+}
+
 /* Whatever the slot: what is summed up to the set hash. */
 static inline uint64_t row_sum(struct bytes key, struct bytes value)
 {
-    uint8_t plain[ROW_KEY_MAX];
-    if (key.len > 0 && key.len <= sizeof plain && (key.ptr[0] & 0x80) != 0) {
-        memcpy(plain, key.ptr, key.len);
-        plain[0] &= 0x7F;
-        key.ptr = plain;
-    }
-    return XXH3_64bits_withSeed(value.ptr, value.len, XXH3_64bits(key.ptr, key.len));
+    return row_sum_from(row_key_hash(key), value);
 }
 
 /* From the sum to what is stored, and back. */
@@ -44,8 +58,8 @@ static inline uint64_t row_seal(struct bytes key, uint64_t sum)
     return key.len > 0 && (key.ptr[0] & 0x80) != 0 ? sum ^ 0xA5C3A5C3A5C3A5C3U : sum;
 }
 
-/* The value within what is stored; ERR_CORRUPT when its checksum does not hold. */
-static inline enum err row_open(struct bytes key, struct bytes stored, struct bytes *out, uint64_t *out_sum)
+/* The sum and the value within what is stored, unverified. */
+static inline enum err row_split(struct bytes key, struct bytes stored, struct bytes *out, uint64_t *out_sum)
 {
     if (stored.len < ROW_SUM_BYTES) {
         return ERR_CORRUPT;
@@ -53,6 +67,13 @@ static inline enum err row_open(struct bytes key, struct bytes stored, struct by
     memcpy(out_sum, stored.ptr, ROW_SUM_BYTES);
     *out_sum = row_seal(key, *out_sum);
     *out = bytes_of(stored.ptr + ROW_SUM_BYTES, stored.len - ROW_SUM_BYTES);
+    return OK;
+}
+
+/* The same; ERR_CORRUPT when its checksum does not hold. */
+static inline enum err row_open(struct bytes key, struct bytes stored, struct bytes *out, uint64_t *out_sum)
+{
+    TRY(row_split(key, stored, out, out_sum));
     return row_sum(key, *out) == *out_sum ? OK : ERR_CORRUPT;
 }
 

@@ -1,8 +1,8 @@
 #include "node/base/empty_rows.h"
 #include "storage/key_order.h"
 #include "storage/partition_metadata.h"
-#include "storage/state_inner.h"
 #include "storage/state_overlays.h"
+#include "storage/state_search.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -327,7 +327,11 @@ enum err state_reader_new(struct state *state, struct state_reader **out)
     if (err == OK) {
         err = state_err_of(mdb_cursor_open(reader->owner.txn, state->writer.dbi, &reader->owner.cursor));
     }
+    if (err == OK) {
+        err = state_err_of(mdb_cursor_open(reader->owner.txn, state->writer.dbi, &reader->owner.get_cursor));
+    }
     if (err != OK) {
+        state_owner_end(&reader->owner);
         if (reader->owner.txn != NULL) {
             mdb_txn_abort(reader->owner.txn);
         }
@@ -349,6 +353,7 @@ void state_reader_free(struct state_reader *reader)
         mdb_txn_abort(reader->owner.txn);
         free(reader->owner.views);
         free(reader->owner.spans);
+        free(reader->owner.empty_ranges);
         free(reader->owner.read_ahead);
         free(reader);
     }
@@ -401,15 +406,14 @@ static enum err scan_with_overlay(struct view *view,
         enum err err;
         while ((err = state_lookup_seek(view, bytes_of(from, len), false, &row)) == OK) {
             struct bytes value;
-            uint64_t sum;
-            TRY(state_told(view, row_open(row.key, row.value, &value, &sum)));
+            TRY(state_told(view, state_open_row(view->owner, row, &value)));
             TRY(each(ctx, (uint8_t)table, bytes_of(row.key.ptr + ROW_PREFIX_BYTES, row.key.len - ROW_PREFIX_BYTES),
                      value));
             memcpy(from, row.key.ptr, row.key.len);
             from[row.key.len] = 0;
             len = row.key.len + 1;
         }
-        TRY(err == ERR_NOT_FOUND ? OK : err);
+        TRY(err == ERR_NOT_FOUND ? OK : state_told(view, err));
     }
     return OK;
 }

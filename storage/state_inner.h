@@ -1,6 +1,6 @@
 /* Declarations that the files of the state share: state.c (environment, transactions, readers), state_rows.c (the rows
- * of a partition), state_lookup.c (searches), state_overlays.c (flushes), state_stage.c (slots and the stage),
- * state_pin.c (durable points). No other file includes this one. */
+ * of a partition), state_lookup.c (both layers), state_search.c (LMDB's), state_overlays.c (flushes), state_stage.c
+ * (slots and the stage), state_pin.c (durable points). No other file includes this one. */
 #ifndef BELFRY_STORAGE_STATE_INNER_H
 #define BELFRY_STORAGE_STATE_INNER_H
 
@@ -16,6 +16,8 @@
 #include "storage/state_tree.h"
 
 #define STATE_METADATA_KEY "partition"
+
+enum { STATE_INTACT_KEYS = 512 };
 
 /* The overlays over one LMDB transaction. Each flush publishes a new set. */
 struct overlay_set {
@@ -41,6 +43,7 @@ struct committed_size {
 struct view_owner {
     MDB_txn *txn; /* NULL: the writer, outside a transaction */
     MDB_cursor *cursor;
+    MDB_cursor *get_cursor; /* a reader's; so a get does not move the cursor of a walk */
     MDB_dbi dbi;
     enum read_ahead_mode read_ahead_mode;
     struct overlay_row copied;     /* the last row of state_lookup_confirm in this snapshot */
@@ -49,11 +52,14 @@ struct view_owner {
     struct state *state;
     struct view *views; /* of the live slots, a partition; the writer's: then of the stages */
     uint8_t last_key[ROW_KEY_MAX];
-    struct buf sealed;            /* the value that is being written */
-    struct overlay_set *overlays; /* held; NULL: none */
-    struct erased_span *spans;    /* a cache of state_lookup.c */
-    struct arena lent;            /* with the address sanitizer: copies of the values that a reader has given out */
-    uint64_t step;                /* the last that it sees; the writer's is not shown yet */
+    struct bytes last_opened;         /* where `last_key` came from; only compared */
+    struct buf sealed;                /* the value that is being written */
+    struct overlay_set *overlays;     /* held; NULL: none */
+    struct erased_span *spans;        /* a cache of state_lookup.c */
+    struct empty_range *empty_ranges; /* another one, of a reader */
+    struct arena lent;                /* with the address sanitizer: copies of the values that a reader has given out */
+    uint64_t step;                    /* the last that it sees; the writer's is not shown yet */
+    uint64_t intact_keys[STATE_INTACT_KEYS]; /* a cache of state_search.c */
 };
 
 struct state {
@@ -140,7 +146,7 @@ enum err state_cursor_of(struct view_owner *owner, MDB_cursor **out);
 /* The bookkeeping of what the writer's view shows, to be changed. */
 struct state_partition *state_edit(struct view *view);
 
-/* ---- state_lookup.c: keys and values as they are stored, unverified ---- */
+/* ---- state_lookup.c: keys and values as they are stored; the caller verifies what is found ---- */
 enum err state_lookup_get(struct view *view, struct bytes key, struct bytes *out);
 /* The first row of the key's table from the key on, or the last one before it. */
 enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward, struct overlay_row *out);

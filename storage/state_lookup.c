@@ -1,10 +1,11 @@
 /* Finds rows in a partition's overlay and in LMDB below it, for readers and for the writer. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "storage/key_order.h"
-#include "storage/state_inner.h"
+#include "storage/state_search.h"
 
-enum { CURSOR_BITS = 10, GAP_KEY_BYTES = 72, SPAN_BITS = 8, SPAN_ROWS_MIN = 4 };
+enum { CURSOR_BITS = 10, GAP_KEY_BYTES = 72, RANGE_BITS = 6, SPAN_BITS = 8, SPAN_ROWS_MIN = 4 };
 
 /* LMDB does not change between flushes, so the writer keeps a cursor for each table, and its last result. A key in
  * time order, or a put after a get, falls into the same gap between two rows, and needs no search. A table whose
@@ -14,7 +15,17 @@ struct table_cursor {
     uint64_t base;           /* state.bases when it was renewed */
     struct overlay_row next; /* the first row from `from` on; without a key: there is none */
     size_t from_len;         /* 0: no gap is known */
+    size_t until_len;        /* 0: `next` is not verified yet */
     uint8_t from[GAP_KEY_BYTES];
+    uint8_t until[ROW_KEY_MAX]; /* a copy of the verified key of `next`, whose page may go bad later */
+};
+
+/* A reader's last confirmed miss in a table: LMDB has no row between these two keys. Many tables are empty or sparse,
+ * so their next miss needs no search. The keys are copies, since a page may go bad later. */
+struct empty_range {
+    uint64_t txn;                  /* of the snapshot; 0: none */
+    uint8_t before_len, after_len; /* 0: the state ends on that side */
+    uint8_t before[GAP_KEY_BYTES], after[GAP_KEY_BYTES];
 };
 
 /* The overlay has a value for each of LMDB's rows from `first` to `last`. That stays true in later steps, so a reader
@@ -72,118 +83,139 @@ static enum err table_cursor_of(struct state *state, struct bytes key, struct ta
     return OK;
 }
 
-/* Past either end, the row has no key. */
-static enum err move_cursor(MDB_cursor *cursor, MDB_cursor_op op, struct bytes key, struct overlay_row *out)
+static struct bytes gap_end(const struct table_cursor *table)
 {
-    MDB_val k = state_val_of(key), v;
-    int rc = mdb_cursor_get(cursor, &k, &v, op);
-    if (rc != 0) {
-        *out = (struct overlay_row){0};
-        return rc == MDB_NOTFOUND ? OK : state_err_of(rc);
-    }
-    *out = (struct overlay_row){bytes_of(k.mv_data, k.mv_size), bytes_of(v.mv_data, v.mv_size)};
-    return OK;
-}
-
-static struct bytes current_key(MDB_cursor *cursor)
-{
-    MDB_val key;
-    return mdb_cursor_get(cursor, &key, NULL, MDB_GET_CURRENT) == 0 ? bytes_of(key.mv_data, key.mv_size) : BYTES_NONE;
-}
-
-/* Whether `next` is the key with a zero appended, as in a walk, or with its last byte one greater, as with numbers. */
-static bool follows_closely(struct bytes key, struct bytes next)
-{
-    if (next.len == key.len + 1) {
-        return next.ptr[key.len] == 0 && bytes_start_with(next, key);
-    }
-    return next.len == key.len && key.len > 0 && next.ptr[key.len - 1] == key.ptr[key.len - 1] + 1 &&
-           memcmp(next.ptr, key.ptr, key.len - 1) == 0;
-}
-
-/* Most seeks want the row after the cursor's. A step there is cheaper than a search. */
-static enum err seek_from(MDB_cursor *cursor, struct bytes key, struct overlay_row *out)
-{
-    if (follows_closely(current_key(cursor), key)) {
-        TRY(move_cursor(cursor, MDB_NEXT, BYTES_NONE, out));
-        if (key_order(out->key, key) >= 0) {
-            return OK;
-        }
-    }
-    return move_cursor(cursor, MDB_SET_RANGE, key, out);
-}
-
-static enum err seek_before(MDB_cursor *cursor, struct bytes key, struct overlay_row *out)
-{
-    TRY(move_cursor(cursor, MDB_SET_RANGE, key, out));
-    return move_cursor(cursor, out->key.len == 0 ? MDB_LAST : MDB_PREV, BYTES_NONE, out);
-}
-
-/* Finds the key's neighbour. */
-static enum err seek_past(MDB_cursor *cursor, struct bytes key, bool is_backward, struct overlay_row *out)
-{
-    if (bytes_eq(current_key(cursor), key)) {
-        return move_cursor(cursor, is_backward ? MDB_PREV : MDB_NEXT, BYTES_NONE, out);
-    }
-    if (is_backward) {
-        return seek_before(cursor, key, out);
-    }
-    TRY(move_cursor(cursor, MDB_SET_RANGE, key, out));
-    return bytes_eq(out->key, key) ? move_cursor(cursor, MDB_NEXT, BYTES_NONE, out) : OK;
+    return table->until_len > 0 ? bytes_of(table->until, table->until_len) : table->next.key;
 }
 
 static bool is_in_gap(const struct table_cursor *table, struct bytes key)
 {
     return table->from_len > 0 && key_order(bytes_of(table->from, table->from_len), key) <= 0 &&
-           (table->next.key.len == 0 || key_order(key, table->next.key) <= 0);
+           (table->next.key.len == 0 || key_order(key, gap_end(table)) <= 0);
 }
 
-static enum err seek_in_gap(struct table_cursor *table, struct bytes key, struct overlay_row *out)
+/* The gap begins directly after `before`, which is verified. If that has no key, or a long one, it begins at `key`. */
+static void keep_gap(struct table_cursor *table, struct bytes key, const struct row_gap *gap)
 {
-    if (!is_in_gap(table, key)) {
-        table->from_len = 0;
-        TRY(seek_from(table->cursor, key, &table->next));
-        if (key.len <= sizeof table->from) {
-            memcpy(table->from, key.ptr, key.len);
-            table->from_len = key.len;
-        }
+    const bool has_before = gap->before.key.len > 0 && gap->before.key.len < sizeof table->from;
+    const struct bytes from = has_before ? gap->before.key : key;
+    table->next = gap->after;
+    table->until_len = 0;
+    table->from_len = from.len <= sizeof table->from ? from.len : 0;
+    memcpy(table->from, from.ptr, table->from_len);
+    if (has_before) {
+        table->from[table->from_len++] = 0;
     }
-    *out = table->next;
+}
+
+/* The search for a get. A gap beside a large value that can be on the disk is not worth the read, and is not kept. */
+static enum err find_gap(struct view_owner *writer, struct table_cursor *table, struct bytes key)
+{
+    struct row_gap gap;
+    enum err err = state_find(table->cursor, key, true, &gap);
+    if (err == OK) {
+        gap.before = (struct overlay_row){0};
+    } else if (err != ERR_NOT_FOUND) {
+        return err;
+    } else if (!atomic_load_explicit(&writer->state->is_resident, memory_order_relaxed) &&
+               (state_is_large(gap.before) || state_is_large(gap.after))) {
+        TRY(state_confirm_miss(writer, table->cursor, key, &gap));
+        return ERR_NOT_FOUND;
+    }
+    TRY(state_verify_key(writer, gap.before));
+    keep_gap(table, key, &gap);
     return OK;
 }
 
-/* A gap may end in the next leaf. If that can be on the disk, the gap is not worth a read that no rehearsal foresees.
- */
-static enum err find_near(const struct state *state, struct table_cursor *table, struct bytes key,
-                          struct overlay_row *out)
+static enum err get_below_overlays(struct view_owner *writer, struct bytes key, struct overlay_row *out)
 {
-    if (LIKELY(atomic_load_explicit(&state->is_resident, memory_order_relaxed)) || is_in_gap(table, key)) {
-        return seek_in_gap(table, key, out);
+    struct table_cursor *table;
+    TRY(table_cursor_of(writer->state, key, &table));
+    if (!is_in_gap(table, key)) {
+        TRY(find_gap(writer, table, key));
     }
-    table->from_len = 0;
-    return move_cursor(table->cursor, MDB_SET_KEY, key, out);
+    *out = table->next;
+    if (bytes_eq(gap_end(table), key)) {
+        return OK;
+    }
+    if (table->until_len == 0 && out->key.len > 0) {
+        TRY(state_verify_key(writer, *out));
+        TRY(out->key.len <= sizeof table->until ? OK : ERR_CORRUPT);
+        memcpy(table->until, out->key.ptr, out->key.len);
+        table->until_len = out->key.len;
+    }
+    return ERR_NOT_FOUND;
+}
+
+static enum err get_with_cursor(struct view_owner *owner, MDB_cursor *cursor, struct bytes key, struct row_gap *out)
+{
+    enum err err = state_find(cursor, key, false, out);
+    if (err == ERR_NOT_FOUND) {
+        TRY(state_confirm_miss(owner, cursor, key, out));
+    }
+    return err;
+}
+
+static enum err get_in_write_txn(struct view_owner *writer, struct bytes key, struct row_gap *out)
+{
+    MDB_cursor *cursor;
+    TRY(state_cursor_of(writer, &cursor));
+    return get_with_cursor(writer, cursor, key, out);
+}
+
+static bool is_in_range(const struct empty_range *range, struct bytes key)
+{
+    return key_order(bytes_of(range->before, range->before_len), key) < 0 &&
+           (range->after_len == 0 || key_order(key, bytes_of(range->after, range->after_len)) < 0);
+}
+
+/* Beside a large value, only the one key was confirmed. A shortened `after` makes the range smaller, which is safe. */
+static void keep_range(struct empty_range *range, uint64_t txn, const struct row_gap *gap)
+{
+    if (state_is_large(gap->before) || state_is_large(gap->after) || gap->before.key.len > sizeof range->before) {
+        return;
+    }
+    range->txn = txn;
+    range->before_len = (uint8_t)gap->before.key.len;
+    range->after_len = (uint8_t)MIN(gap->after.key.len, sizeof range->after);
+    if (range->before_len > 0) {
+        memcpy(range->before, gap->before.key.ptr, range->before_len);
+    }
+    if (range->after_len > 0) {
+        memcpy(range->after, gap->after.key.ptr, range->after_len);
+    }
+}
+
+static enum err get_in_snapshot(struct view_owner *reader, struct bytes key, struct row_gap *out)
+{
+    if (reader->empty_ranges == NULL) {
+        reader->empty_ranges = mem_zalloc(sizeof *reader->empty_ranges << RANGE_BITS);
+    }
+    struct empty_range *range = &reader->empty_ranges[hash_bits(get_be(key.ptr, ROW_PREFIX_BYTES), RANGE_BITS)];
+    if (range->txn != 0 && range->txn == mdb_txn_id(reader->txn) && is_in_range(range, key)) {
+        return ERR_NOT_FOUND;
+    }
+    /* A renewed cursor searches from the root, and does not look at the leaf of its last get. */
+    TRY(state_err_of(mdb_cursor_renew(reader->txn, reader->get_cursor)));
+    enum err err = get_with_cursor(reader, reader->get_cursor, key, out);
+    if (err == ERR_NOT_FOUND) {
+        keep_range(range, mdb_txn_id(reader->txn), out);
+    }
+    return err;
 }
 
 enum err state_lookup_stored(struct view *view, struct bytes key, struct bytes *out)
 {
     struct view_owner *owner = view->owner;
-    MDB_val k = state_val_of(key), v;
+    struct row_gap gap;
     if (owner->txn == NULL) {
-        struct table_cursor *table;
-        struct overlay_row row;
-        TRY(table_cursor_of(owner->state, key, &table));
-        TRY(find_near(owner->state, table, key, &row));
-        *out = row.value;
-        if (!bytes_eq(row.key, key)) {
-            return ERR_NOT_FOUND;
-        }
-        read_ahead_row(owner, row.key, row.value);
-        return OK;
+        TRY(get_below_overlays(owner, key, &gap.after));
+    } else {
+        TRY(owner->get_cursor != NULL ? get_in_snapshot(owner, key, &gap) : get_in_write_txn(owner, key, &gap));
     }
-    TRY(state_err_of(mdb_get(owner->txn, owner->dbi, &k, &v)));
-    *out = bytes_of(v.mv_data, v.mv_size);
-    if (out->len > STATE_META_BYTES / 2) { /* it has pages of its own */
-        read_ahead_row(owner, key, *out);
+    *out = gap.after.value;
+    if (owner->txn == NULL || state_is_large(gap.after)) {
+        read_ahead_row(owner, gap.after.key, gap.after.value);
     }
     return OK;
 }
@@ -192,6 +224,7 @@ static enum err seek_stored(struct view_owner *owner, const struct overlay_range
                             struct overlay_row *out)
 {
     struct table_cursor *table = NULL;
+    struct row_gap gap;
     if (owner->txn == NULL) {
         TRY(table_cursor_of(owner->state, range->key, &table));
         *out_cursor = table->cursor;
@@ -199,9 +232,18 @@ static enum err seek_stored(struct view_owner *owner, const struct overlay_range
         TRY(state_cursor_of(owner, out_cursor));
     }
     if (range->is_backward) {
-        return seek_before(*out_cursor, range->key, out);
+        TRY(state_seek_before(owner, *out_cursor, range->key, &gap));
+        *out = gap.before;
+    } else if (table != NULL && is_in_gap(table, range->key)) {
+        *out = table->next;
+    } else {
+        TRY(state_seek_from(owner, *out_cursor, range->key, &gap));
+        *out = gap.after;
+        if (table != NULL && !gap.is_partial) {
+            keep_gap(table, range->key, &gap);
+        }
     }
-    return table != NULL ? seek_in_gap(table, range->key, out) : seek_from(*out_cursor, range->key, out);
+    return OK;
 }
 
 static bool is_found_by_search(const struct view_owner *owner, struct overlay_row row)
@@ -212,14 +254,13 @@ static bool is_found_by_search(const struct view_owner *owner, struct overlay_ro
 
 static bool share_leaf_and_table(struct bytes a, struct bytes b)
 {
-    return a.len >= ROW_PREFIX_BYTES && b.len >= ROW_PREFIX_BYTES &&
-           (uintptr_t)a.ptr / STATE_META_BYTES == (uintptr_t)b.ptr / STATE_META_BYTES &&
+    return a.len >= ROW_PREFIX_BYTES && b.len >= ROW_PREFIX_BYTES && state_share_leaf(a, b) &&
            memcmp(a.ptr, b.ptr, ROW_PREFIX_BYTES) == 0;
 }
 
-/* A corrupt key in a branch hides rows from searches, but not from a cursor's steps. Reducers may then have written
- * wrong rows, whose checksums and set hash are valid, so a copy must not take them. If searches find the first and the
- * last row of a leaf, they also reach that leaf for the rows between. */
+/* A branch whose children are swapped hides rows from searches, but not from a cursor's steps. Reducers may then have
+ * written wrong rows, whose checksums and set hash are valid, so a copy must not take them. If searches find the first
+ * and the last row of a leaf, they also reach that leaf for the rows between. */
 enum err state_lookup_confirm(struct view_owner *owner, struct overlay_row row)
 {
     if (LIKELY(owner->read_ahead_mode != READ_AHEAD_BULK && owner->read_ahead_mode != READ_AHEAD_PACED)) {
@@ -260,7 +301,24 @@ static struct erased_span *span_slot(struct view_owner *owner, struct bytes firs
     return &owner->spans[hash_bits(XXH3_64bits(first.ptr, first.len), SPAN_BITS)];
 }
 
-/* Moves *row, which is one of LMDB's, past those that the overlay erases. It may also pass rows that it replaces. */
+/* Leaves the row `from` for the one with this key, which LMDB must have, and puts the cursor there. */
+static enum err jump(struct view_owner *owner, MDB_cursor *cursor, struct overlay_row from, struct bytes key)
+{
+    struct row_gap gap;
+    MDB_val current;
+    TRY(state_verify_key(owner, from));
+    if (bytes_eq(from.key, key) && mdb_cursor_get(cursor, &current, NULL, MDB_GET_CURRENT) == 0 &&
+        current.mv_data == from.key.ptr) {
+        return OK;
+    }
+    enum err err = state_find(cursor, key, false, &gap);
+    TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err);
+    return state_verify_key(owner, gap.after);
+}
+
+/* Moves *row, which is one of LMDB's, past those that the overlay erases. It may also pass rows that it replaces.
+ * A row between two steps needs no checksum. If it has taken the key of an erased row, either LMDB never had that key,
+ * or it has it twice now, and a step finds the keys out of order. */
 static enum err skip_erased(struct view *view, const struct overlay_range *range, MDB_cursor *cursor,
                             struct overlay_row *row)
 {
@@ -273,13 +331,17 @@ static enum err skip_erased(struct view *view, const struct overlay_range *range
         struct erased_span *known = span_slot(view->owner, changed.key);
         bool is_known = known->first == changed.key.ptr && known->first_step == span.first_step &&
                         known->partition == span.partition && known->is_backward == span.is_backward;
+        TRY(overlay_row_is_stored(changed) ? OK : ERR_CORRUPT);
+        span.last = is_known ? known->last : changed.key;
+        if (is_known || slot == NULL) {
+            TRY(jump(view->owner, cursor, *row, span.last));
+        }
         if (slot == NULL) {
             slot = known;
             span.first = changed.key.ptr;
         }
-        span.last = is_known ? known->last : changed.key;
         rows += is_known ? SPAN_ROWS_MIN : 1;
-        TRY(seek_past(cursor, span.last, range->is_backward, row));
+        TRY(state_step(cursor, span.last, range->is_backward, row));
     }
     if (rows >= SPAN_ROWS_MIN) {
         *slot = span;
@@ -302,10 +364,12 @@ enum err state_lookup_seek(struct view *view, struct bytes key, bool is_backward
         range.bound = out->key;
     }
     if (overlay != NULL && overlay_seek(overlay, view->owner->step, &range, &changed)) {
+        TRY(bytes_eq(changed.key, key) ? OK : state_verify_key(view->owner, *out));
         *out = changed;
         return OK;
     }
     if (range.bound.len == 0) {
+        TRY(state_verify_key(view->owner, *out));
         return ERR_NOT_FOUND;
     }
     read_ahead_row(view->owner, out->key, out->value);

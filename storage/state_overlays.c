@@ -143,14 +143,22 @@ void state_show(struct state *state)
 
 /* ---- flushes ---- */
 
+/* If LMDB disagrees about whether it has the row, a key has gone bad since the reducer's lookup. A put would then leave
+ * an outdated row beside the new one, or overwrite another. The metadata row is never looked up. */
 static enum err store_row(void *cursor, struct overlay_row row)
 {
-    MDB_val key = state_val_of(row.key), value = state_val_of(row.value);
-    if (row.value.len > 0) {
-        return state_err_of(mdb_cursor_put(cursor, &key, &value, 0));
+    MDB_val key = state_val_of(row.key), value = state_val_of(row.value), old;
+    if (!overlay_row_is_stored(row)) {
+        bool is_metadata = row.key.ptr[ROW_PREFIX_BYTES - 1] == ROW_TABLE_METADATA;
+        int rc = mdb_cursor_put(cursor, &key, &value, is_metadata ? 0 : MDB_NOOVERWRITE);
+        return rc == MDB_KEYEXIST ? ERR_CORRUPT : state_err_of(rc);
     }
-    int rc = mdb_cursor_get(cursor, &key, &value, MDB_SET);
-    return rc == MDB_NOTFOUND ? ERR_CORRUPT : state_err_of(rc == 0 ? mdb_cursor_del(cursor, 0) : rc);
+    int rc = mdb_cursor_get(cursor, &key, &old, MDB_SET);
+    if (rc != 0) {
+        return rc == MDB_NOTFOUND ? ERR_CORRUPT : state_err_of(rc);
+    }
+    return state_err_of(row.value.len > 0 ? mdb_cursor_put(cursor, &key, &value, MDB_CURRENT)
+                                          : mdb_cursor_del(cursor, 0));
 }
 
 static enum err store_overlays(struct state *state, MDB_txn *txn, const uint16_t *partitions, size_t len)

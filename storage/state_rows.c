@@ -1,4 +1,4 @@
-#include "storage/state_inner.h"
+#include "storage/state_search.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -115,12 +115,10 @@ static enum err view_seek(struct view *view, uint8_t table, struct bytes key, bo
 {
     uint8_t raw_key[ROW_KEY_MAX];
     struct overlay_row row;
-    uint64_t sum;
     TRY(key_fits(key) ? OK : ERR_BAD_REQUEST);
     struct bytes from = bytes_of(raw_key, row_key(raw_key, view->prefix, table, key));
     TRY(state_told(view, state_lookup_seek(view, from, back, &row)));
-    TRY(state_told(view, row_open(row.key, row.value, out_value, &sum)));
-    memcpy(view->owner->last_key, row.key.ptr, row.key.len);
+    TRY(state_told(view, state_open_row(view->owner, row, out_value)));
     *out_key = bytes_of(view->owner->last_key + ROW_PREFIX_BYTES, row.key.len - ROW_PREFIX_BYTES);
     return OK;
 }
@@ -344,5 +342,9 @@ void state_owner_end(struct view_owner *owner)
     if (owner->cursor != NULL) {
         mdb_cursor_close(owner->cursor);
         owner->cursor = NULL;
+    }
+    if (owner->get_cursor != NULL) {
+        mdb_cursor_close(owner->get_cursor);
+        owner->get_cursor = NULL;
     }
 }

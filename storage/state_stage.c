@@ -1,7 +1,25 @@
 #include "storage/state_inner.h"
 
+#include "storage/key_order.h"
 #include "storage/state_sizes.h"
+
 static const char slots_key[] = "slots";
+
+/* The row of the slots is the last one, and no other key resembles its own. */
+static enum err confirm_no_slots(MDB_txn *txn, MDB_dbi dbi)
+{
+    uint8_t raw_key[ROW_KEY_MAX];
+    struct bytes key = bytes_of(raw_key, row_key(raw_key, ROW_SLOTS, ROW_TABLE_METADATA, BYTES_LIT(slots_key)));
+    MDB_cursor *cursor;
+    MDB_val last;
+    TRY(state_err_of(mdb_cursor_open(txn, dbi, &cursor)));
+    int rc = mdb_cursor_get(cursor, &last, NULL, MDB_LAST);
+    mdb_cursor_close(cursor);
+    if (rc != 0) {
+        return rc == MDB_NOTFOUND ? OK : state_err_of(rc);
+    }
+    return key_is_near(bytes_of(last.mv_data, last.mv_size), key) ? ERR_CORRUPT : OK;
+}
 
 enum err state_load_slots(MDB_txn *txn, MDB_dbi dbi, unsigned partitions, uint8_t *out)
 {
@@ -10,7 +28,7 @@ enum err state_load_slots(MDB_txn *txn, MDB_dbi dbi, unsigned partitions, uint8_
     enum err err = state_get_row(txn, dbi, ROW_SLOTS, ROW_TABLE_METADATA, BYTES_LIT(slots_key), &value);
     memset(out, 0, size);
     if (err == ERR_NOT_FOUND) {
-        return OK; /* nothing was ever installed */
+        return confirm_no_slots(txn, dbi); /* nothing was ever installed */
     }
     TRY(err);
     if (value.len != size) {

@@ -32,6 +32,7 @@ SAMPLES = {
     "drill_python": "it_kills it_takes_python_3_10_or_finds_a_newer_one[belfry",
     "file_load": "downloads_share",
     "files": "goes_with ranges comes_in_parts pictures_forget a_link_gives files_are_in_backups quota bytes_are_where",
+    "flipped_keys": "a_hidden_topic_is_neither_missing_nor_created_again[GET-leaf]",
     "format": "a_log_that_has_wrapped",
     "halted_partition": "a_single_node_halts",
     "hidden_rows": "a_hidden_account new_deletions",
