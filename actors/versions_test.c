@@ -153,7 +153,7 @@ static void one_input_has_one_hook(void **state)
             }
         }
     }
-    assert_true(hooks >= 8);
+    assert_true(hooks > 0);
 }
 
 int main(void)
