@@ -292,7 +292,7 @@ class Roles(SpacesTest):
         wait_until("nobody to have it", lambda: self.ada.get(self.path + "/members?q=ben").json["items"][0]["roles"] == [])
         self.invalid(self.ada.post(self.path + "/roles", {"name": "x", "colour": "#12345g"}), "/colour")
         everybody = "%s/roles/%s" % (self.path, self.space["id"])
-        self.invalid(self.ada.patch(everybody, {"permissions": ADMINISTRATOR}), "/rights")
+        self.invalid(self.ada.patch(everybody, {"permissions": ADMINISTRATOR}), "/permissions")
         self.invalid(self.ada.patch(everybody, {"position": 3}), "/position")
         self.expect(self.ada.delete(everybody), 409)
         self.expect(self.ada.patch(everybody, {"permissions": 0}), 200)
