@@ -12,7 +12,9 @@ from chains import SMALL, Place, remind, saved, titles
 from cloned_chains import named, write
 from fake_s3 import FakeS3
 from harness import Cluster, Node, wait
+from harness import client as harness_client
 from harness.cli import fails, operate, succeeds
+from releases import LAST_RELEASE, release_binary
 
 pytestmark = pytest.mark.needs("time")
 NO_INCREMENTS = ("--backup-increment-s", "0")
@@ -224,3 +226,25 @@ def test_the_backups_of_all_members_are_of_one_history(directory):
         assert {name for name in names(directory) if "manual" not in name} == {
             made_by(node)[-1] for node in cluster.nodes[1:]}
     assert directory.titles(user) == written
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+def test_the_backups_of_the_last_release_need_no_choice_and_expire(directory, new_node, monkeypatch):
+    monkeypatch.setattr(harness_client, "observers", [])  # responses of the release need not fit today's description
+    flags = *NO_INCREMENTS, "--backup-keep", "3"
+    node, restored = new_node(directory, *flags), new_node(directory, *flags)
+    node.binary = release_binary(LAST_RELEASE)
+    user = node.start().signup("ada")
+    written = back_up(node, user, "first") | back_up(node, user, "second")
+    node.stop()
+    node.binary = None
+    written |= back_up(node.start(), user, "upgraded")
+    assert foreign(node) == 0 and len(names(directory)) == 3
+    node.stop()
+    operate(restored, "restore", *directory.source)
+    restored.start()
+    for number in range(3):
+        written |= back_up(restored, user, f"restored{number}.")
+        assert foreign(restored) == 0 and directory.titles(user) == written
+    assert names(directory) == set(made_by(restored))

@@ -138,6 +138,15 @@ def test_the_forming_search_finds_the_clones_of_release_0_7_0(simulate, story, f
 
 
 @pytest.mark.old_releases
+@pytest.mark.parametrize("story, runs, finding", [("backups", 6, "no restore that belfry names has the writes"),
+                                                  ("image", 3, "a restore exits with 0, and lacks writes"),
+                                                  ("single", 14, "only others have writes since the copy")])
+def test_the_forming_search_finds_the_idle_copies_of_release_0_8_0(simulate, story, runs, finding):
+    done = simulate(f"--search forming --seed 1 --runs {runs} --nodes 3 --only clone-{story}", release_binary("0.8.0"))
+    assert finding in done.stdout
+
+
+@pytest.mark.old_releases
 @pytest.mark.parametrize("story, runs", [("slip-replace", 40), ("slip-plan", 10)])
 def test_the_forming_search_finds_a_false_ready_of_release_0_6_0(simulate, story, runs):
     """Earlier seeds may find that release's wrong advice, so the search goes on after a failure."""
