@@ -419,6 +419,20 @@ static void test_the_fork_of_a_failover_is_one_history(void **state)
     assert_kept(keep_one, 7000, "7");
 }
 
+static void test_idle_time_counts_after_the_last_increment_of_a_replaced_writer(void **state)
+{
+    (void)state;
+    BASE(2000, {1, 1});
+    INCREMENT(3000, {2, 2});
+    const struct backup_link shared = last_link;
+    INCREMENT(4000, {3, 3});
+    add_record(9000);
+    last_link = shared;
+    INCREMENT(4300, {4, 3});
+    assert_int_equal(restored_ms(9000, 0), 4300);
+    assert_refused(9001, "after the last");
+}
+
 static void test_the_fork_of_a_clone_competes_although_one_end_is_ahead(void **state)
 {
     (void)state;
@@ -495,6 +509,7 @@ int main(void)
         TEST(test_after_the_date_was_set_back_the_order_of_chains_decides),
         TEST(test_a_period_is_kept_whatever_the_number_of_bases),
         TEST(test_the_fork_of_a_failover_is_one_history),
+        TEST(test_idle_time_counts_after_the_last_increment_of_a_replaced_writer),
         TEST(test_the_fork_of_a_clone_competes_although_one_end_is_ahead),
         TEST(test_a_branch_that_ended_before_the_other_began_competes_until_it_is_pruned),
         TEST(test_timelines_compete_and_never_displace_each_other),

@@ -168,16 +168,19 @@ static enum err check_dates(struct restore_plan *plan, const struct plan_sequel 
     return ERR_CONFLICT;
 }
 
-/* Until when the target had every write, as far as the chain's record tells. */
+/* Until when the target had every write, as far as the chain's record tells. If two writers overlapped, the record may
+ * name the other one's increment, which the later cut includes. */
 static int64_t recorded_complete_ms(const struct restore_plan *plan)
 {
     const struct increment *target = plan->target;
     struct chain_record record;
-    if (chain_record_read(plan->place, plan->keys, target->cluster, target->base_ms, &record) &&
-        (uint64_t)record.increment_id == target->id) {
-        return MAX(target->cut_ms, record.idle_until_ms);
+    if (!chain_record_read(plan->place, plan->keys, target->cluster, target->base_ms, &record)) {
+        return target->cut_ms;
     }
-    return target->cut_ms;
+    const struct increment *recorded = increment_list_find(&plan->chain->list, (uint64_t)record.increment_id);
+    bool is_included =
+        recorded == target || (recorded != NULL && recorded->children == 0 && recorded->cut_ms < target->cut_ms);
+    return is_included ? MAX(target->cut_ms, record.idle_until_ms) : target->cut_ms;
 }
 
 /* Fails if the target may lack more than an interval of the writes before the time. Names cannot tell an idle cluster
