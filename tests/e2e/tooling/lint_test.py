@@ -98,7 +98,7 @@ def test_clean_files_pass(repo, old_code):
     repo.write("node/new.h", "#pragma once\n#include <stddef.h>\n\nextern size_t count;\n")
     repo.write("node/new.c", '#include "node/new.h"\n\nsize_t count;\n')
     repo.write("tests/e2e/new_test.py", "def test_needs_no_types(x):\n    assert x\n")
-    repo.write("tests/e2e/conftest.py", "def needs_no_types(x):\n    return x\n")
+    repo.write("tests/fixtures/helper.py", "def needs_no_types(x):\n    return x\n")
     repo.exempt("tests/e2e/ from tests/e2e/")
     repo.write("tests/e2e/support/ws.py", old_code + "\n\ndef untyped():\n    pass\n")
     repo.write("tools/same_name.py", "import ws\n\nws.untyped()\n")
@@ -142,7 +142,7 @@ def test_an_exemption_follows_the_files_of_a_folder_by_name(repo, old_code):
     repo.exempt("tests/e2e/ from tests/e2e/")
     repo.assert_passes()
     repo.write("tests/e2e/support/copy.py", old_code)
-    repo.assert_fails("flake8, mypy", "tests/e2e/support/copy.py")
+    repo.assert_fails("flake8", "tests/e2e/support/copy.py")
 
 
 def test_an_exemption_follows_a_split_file(repo, old_code):

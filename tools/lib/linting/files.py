@@ -45,4 +45,4 @@ def language(path: str) -> str | None:
 
 
 def is_python_test(path: str) -> bool:
-    return path.endswith("_test.py") or os.path.basename(path) == "conftest.py"
+    return path.startswith("tests/") or path.endswith("_test.py")

@@ -75,18 +75,14 @@ def mypy_command(config: str, number: int) -> list[str]:
 
 
 def mypy_jobs(sources: list[str], exempt: set[str]) -> list[Job]:
-    """One run cannot have two top-level modules of the same name, so each further one goes to a further run.
-
-    The first run keeps the names of the tests' shared modules for these, or another file would stand in for one."""
-    shared = {file.stem: str(file) for file in pathlib.Path("tests/e2e/support").glob("*.py")}
+    """One run cannot have two top-level modules of the same name, so each further one goes to a further run."""
     runs: list[dict[str, str]] = [{}]
     for path in sources:
         file = pathlib.Path(path)
         module = path if file.with_name("__init__.py").exists() else file.stem
-        candidates = slice(0 if shared.get(module, path) == path else 1, None)
-        if all(module in run for run in runs[candidates]):
+        if all(module in run for run in runs):
             runs.append({})
-        next(run for run in runs[candidates] if module not in run)[module] = path
+        next(run for run in runs if module not in run)[module] = path
     config = mypy_config(exempt) if sources else ""
     return [Job("mypy", [*mypy_command(config, number), *run.values()], list(run.values()))
             for number, run in enumerate(runs) if run]
