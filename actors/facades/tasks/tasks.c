@@ -440,12 +440,20 @@ static struct address actor_of(struct procedure *p, const struct reminder *r)
     return (struct address){id_partition(r->id), arena_copy(p->arena, id_bytes(&r->owner))};
 }
 
+/* The response to a change shows the task, so nobody changes one that is withheld from them. */
+static enum err find_task_to_change(struct query_context *ctx, struct bytes text, struct reminder *out)
+{
+    TRY(find_task(ctx, text, out));
+    enum err err = reminder_require_read(ctx, out);
+    return err == ERR_NOT_FOUND ? ERR_FORBIDDEN : err;
+}
+
 static enum err change_command(struct procedure *p)
 {
     struct task_write *st = p->state;
     struct procedure_context ctx;
     struct reminder r = {0};
-    enum err err = find_task(procedure_context(&ctx, p), st->task, &r);
+    enum err err = find_task_to_change(procedure_context(&ctx, p), st->task, &r);
     if (err == ERR_NOT_FOUND) {
         return no_task(p);
     }
@@ -467,7 +475,7 @@ static enum err delete_command(struct procedure *p)
     struct procedure_context ctx;
     struct reminder r = {0};
     struct buf json = {0};
-    enum err err = find_task(procedure_context(&ctx, p), st->task, &r);
+    enum err err = find_task_to_change(procedure_context(&ctx, p), st->task, &r);
     if (err == ERR_NOT_FOUND) {
         return no_task(p);
     }

@@ -348,6 +348,15 @@ class Tasks(TasksTest):
         self.expect(other.patch("/v1/reminders/" + item["id"], {"title": "mine", "of_tasks": True}), 422)
         self.expect(other.delete("/v1/reminders/" + item["id"]), 403, "forbidden")
 
+    def test_a_blocked_user_neither_changes_nor_deletes_the_blockers_task(self):
+        uma, vic = self.signup("uma"), self.signup("vic")
+        path = "/tasks/" + self.expect(uma.post("/tasks", {"title": "mine"}), 200).json["_id"]
+        v1, block = self.node.login(self.v1_of(uma), "1234"), f"/v1/users/{self.v1_of(vic)}/block"
+        self.expect(v1.put(block), 204)
+        self.assertEqual([vic.put(path, {"title": "thief"}).status, vic.delete(path).status], [403, 403])
+        self.expect(v1.delete(block), 204)
+        self.assertEqual(vic.delete(path).json["title"], "mine")
+
     def test_reminders_of_v1_are_not_everybodys(self):
         v1 = self.node.signup("olga")
         public = self.expect(v1.post("/v1/reminders", {"title": "public one", "public": True}), 201).json
