@@ -29,6 +29,9 @@ enum picture { PICTURE_PROFILE, PICTURE_ICON, PICTURE_BANNER, PICTURE_WEBHOOK };
 extern const char *const picture_names[];
 /* In the subject's partition. ERR_NOT_FOUND: it has none. */
 enum err picture_find(struct rows *rows, struct id subject, enum picture picture, struct id *out_file) MUST_USE;
+/* The same for the query's caller. ERR_NOT_FOUND also if they may not see it. */
+enum err picture_find_seen(struct query_context *ctx, struct id subject, enum picture picture,
+                           struct id *out_file) MUST_USE;
 /* Erases one picture of a subject that is gone. ERR_NOT_FOUND: it has none. */
 enum err picture_erase(struct command_context *ctx, struct id subject) MUST_USE;
 

@@ -1,5 +1,5 @@
 /* Pictures that stand for somebody or something. */
-#include "actors/auth/auth.h"
+#include "actors/auth/visibility.h"
 #include "actors/features.h"
 #include "actors/files/inner.h"
 #include "actors/spaces/record.h"
@@ -137,20 +137,29 @@ enum err picture_check(struct rows *rows, const struct caller *caller, struct id
     return (access.rights & RIGHT_MANAGE_WEBHOOKS) != 0 ? OK : ERR_FORBIDDEN;
 }
 
-/* Whoever may know of the subject. */
+/* Whoever may know of the subject. An account's images are withheld as its status is. */
 static enum err check_seen(struct rows *rows, const struct caller *caller, struct id subject, enum picture picture)
 {
     struct channel_access access;
     struct bytes value;
     struct account account;
-    if (picture == PICTURE_PROFILE || (picture == PICTURE_BANNER && account_find(rows, subject, &account) == OK)) {
-        return OK;
+    if ((picture == PICTURE_PROFILE || picture == PICTURE_BANNER) && account_find(rows, subject, &account) == OK) {
+        bool is_withheld;
+        TRY(author_withholds(rows, &account, caller, &is_withheld));
+        return is_withheld ? ERR_NOT_FOUND : OK;
     }
     if (picture == PICTURE_WEBHOOK) {
         return find_webhook(rows, caller, subject, &access);
     }
     enum err err = rows_get(rows, TABLE_SPACE_PUBLIC, id_bytes(&subject), &value);
     return err == ERR_NOT_FOUND ? space_find_member(rows, subject, caller->account) : err;
+}
+
+enum err picture_find_seen(struct query_context *ctx, struct id subject, enum picture picture, struct id *out)
+{
+    struct rows *rows = ctx->rows(ctx, id_partition(subject));
+    TRY(picture_find(rows, subject, picture, out));
+    return check_seen(rows, &ctx->caller, subject, picture);
 }
 
 enum err picture_address(const struct caller *caller, const void *raw, struct arena *arena, unsigned partitions,
@@ -200,14 +209,10 @@ static void set_picture(struct pictures_out *out, enum picture picture, struct i
 enum err pictures_query(struct query_context *ctx, const void *raw, struct reply *reply)
 {
     const struct picture_in *in = raw;
-    struct rows *rows = ctx->rows(ctx, id_partition(in->id));
     struct pictures_out out = {0};
     for (enum picture picture = PICTURE_PROFILE; picture <= PICTURE_WEBHOOK; picture++) {
         struct id file;
-        enum err err = picture_find(rows, in->id, picture, &file);
-        if (err == OK) {
-            err = check_seen(rows, &ctx->caller, in->id, picture);
-        }
+        enum err err = picture_find_seen(ctx, in->id, picture, &file);
         if (err == OK) {
             set_picture(&out, picture, file);
         }

@@ -61,8 +61,7 @@ void beep_add_id_or_null(struct buf *out, const char *name, struct id id)
 void beep_add_profile_picture(struct query_context *ctx, struct buf *out, struct id id)
 {
     struct id file;
-    bool any = id_is_placed(id, ctx->partitions) &&
-               picture_find(ctx->rows(ctx, id_partition(id)), id, PICTURE_PROFILE, &file) == OK;
+    bool any = id_is_placed(id, ctx->partitions) && picture_find_seen(ctx, id, PICTURE_PROFILE, &file) == OK;
     if (any) {
         beep_add_id(out, "profilePicture", file);
     } else {

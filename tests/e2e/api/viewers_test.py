@@ -16,6 +16,7 @@ from shared_fixtures import node_fixture
 
 node = node_fixture("--partitions", "4", "--limits", "off")
 ADMINISTRATOR = 1
+GIF = bytes.fromhex("47494638396101000100800000000000ffffff21f90401000000002c00000000010001000002024401003b")
 
 
 @pytest.fixture(scope="module")
@@ -173,6 +174,23 @@ def test_a_disabled_users_wall_and_profile_are_withheld_until_the_enabling(node,
         assert stream.next().data["id"] == own["id"]
     disable(admin, eve, False)
     assert wall_as_seen(bob, post, file) == {True} and len(about(node.client())) == 2
+
+
+def test_an_accounts_images_are_withheld_with_its_profile(node, admin):
+    bob, eve, kinds = User(node), User(node), ("profile", "banner")
+    for kind in kinds:
+        expect(eve.client.post(f"/v1/files?name=x.gif&picture={kind}&channel={eve.id}", GIF, raw=True), 201)
+
+    def shown(reader):
+        return {*(kind in reader.get("/pictures/" + eve.id) for kind in kinds),
+                *(reader.client.get(f"/v1/pictures/{eve.id}/{kind}").status == 200 for kind in kinds)}
+
+    block(bob, eve)
+    for change in lambda on: block(eve, bob, "PUT" if on else "DELETE"), lambda on: disable(admin, eve, on):
+        change(True)
+        assert (shown(bob), shown(admin)) == ({False}, {True})
+        change(False)
+        assert shown(bob) == {True}
 
 
 @pytest.mark.parametrize("cause", ("the reader blocks", "the author blocks", "disabled"))

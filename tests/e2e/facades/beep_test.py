@@ -371,6 +371,16 @@ class Steps(FacadeTest):
         self.expect(self.ada.send("PUT", "/users/@me", profilePicture=("new.png", "image/png", png(4))), 200)
         self.assertEqual(self.grace.get("/storage/files/secure/profilePicture/" + self.ada.me).body, png(4))
 
+    def test_33_picture_of_a_blocker(self):
+        v1, client = self.node.login("countess", PASSWORD), Beep(self.facade_port)
+        self.node.signup("pest")
+        self.sign_in(client, "pest", "correct horse")
+        for method, status in ("PUT", 404), ("DELETE", 200):
+            self.expect(v1.request(method, "/v1/users/pest/block"), 204)
+            self.expect(client.get("/storage/files/secure/profilePicture/" + self.ada.me), status)
+            named = client.get("/users/" + self.ada.me).json["profilePicture"]
+            self.assertEqual(named == "default_profile_picture.png", status == 404)
+
     def test_34_new_mail_address(self):
         before = len(self.mails.to("ada@example.org"))
         self.expect(self.ada.post("/users/otp/generate", {"email": "ada@example.org"}), 200)
