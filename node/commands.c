@@ -24,6 +24,7 @@
 #define SHOWN (NODE | WITH(FORM))
 #define LISTED (SHOWN | WITH(LIMIT))
 #define ASKED (SHOWN | WITH(YES))
+#define NAMED (WITH(UNIQUE_ID) | WITH(TENANT) | WITH(KEY))
 #define STORED (WITH(S3_ENDPOINT) | WITH(S3_REGION) | WITH(S3_CREDENTIALS) | WITH(S3_ADDRESSING))
 
 static const char no_account[] = "there is no account named '{}'";
@@ -109,8 +110,9 @@ static const struct column tenant_settings[] = {{"TENANT", "tenant"},
                                                 {"MAX-BACKLOG", "max_backlog"},
                                                 {0}};
 static const char tenant_path[] = "/v1/topics/{}/groups/{}/tenant-settings?tenant={}";
-static const struct column listed_jobs[] = {{"ID", "id"},   {"TENANT", "tenant"}, {"ATTEMPTS", "attempts"},
-                                            {"KEY", "key"}, {"BODY", "body"},     {0}};
+static const struct column listed_jobs[] = {
+    {"ID", "id"},     {"TENANT", "tenant"}, {"ATTEMPTS", "attempts"},     {"KEY", "key"},
+    {"BODY", "body"}, {"STATE", "state"},   {"LAST-ERROR", "last_error"}, {0}};
 static const struct column consumers[] = {
     {"TYPE", "type"}, {"NAME", "name"}, {"IN-FLIGHT", "in_flight"}, {"LAST-SEEN", "seen_at"}, {0}};
 static const struct column dead_letters[] = {{"ID", "id"},
@@ -396,14 +398,17 @@ static const struct command commands[] = {
      .done = "{}: in group {}, tenant {} is resumed", .missing = no_group},
     {"topics purge-tenant", "TOPIC TENANT", "erase all messages of one tenant", "topics purge-tenant orders acme", NULL,
      ASKED, operator_purge_tenant, .path = "/v1/topics/{}/purge-tenant", .missing = no_topic},
-    {"topics jobs", "TOPIC GROUP [STATE]", "list a group's jobs in one state",
-     "topics jobs orders billing --tenant acme", "STATE is ready (the default), in_flight, waiting or done.",
-     LISTED | WITH(TENANT), operator_list_jobs, .columns = listed_jobs, .missing = no_group},
+    {"topics jobs", "TOPIC GROUP [STATE]", "list a group's jobs in one state, or in all",
+     "topics jobs orders billing all --tenant acme",
+     "STATE is ready (the default), delayed, in_flight, waiting, dead, done or all.", LISTED | WITH(TENANT),
+     operator_list_jobs, .columns = listed_jobs, .missing = no_group},
     {"topics consumers", "TOPIC GROUP", "list a group's consumers", "topics consumers orders billing", NULL, SHOWN,
      operator_call, .path = "/v1/topics/{}/groups/{}/consumers", .columns = consumers, .missing = no_group},
-    {"topics job", "TOPIC GROUP ID", "show a message's state in a group, with progress and result",
-     "topics job orders billing 3-42", "With --wait it waits for the job's end, and fails unless the job is done.",
-     SHOWN | WITH(WAIT), operator_job, .method = "GET", .path = "/v1/topics/{}/groups/{}/jobs/{}",
+    {"topics job", "TOPIC GROUP [ID]", "show a message's state in a group, with progress and result",
+     "topics job orders billing 3-42",
+     "In place of ID, give --unique-id, with the --tenant and --key that the job was published with.\n"
+     "  With --wait it waits for the job's end, and fails unless the job is done.",
+     SHOWN | NAMED | WITH(WAIT), operator_job, .method = "GET", .path = "/v1/topics/{}/groups/{}/jobs/{}",
      .missing = no_message},
     {"topics delayed", "TOPIC [GROUP]", "list delayed messages, or those that wait for a retry in a group",
      "topics delayed orders", NULL, LISTED | WITH(TENANT), operator_delayed, .columns = delayed, .missing = no_group},
@@ -433,13 +438,14 @@ static const struct command commands[] = {
      ASKED, operator_call, .method = "DELETE", .path = "/v1/topics/{}/schedules/{}",
      .question = "{}: this deletes schedule {}.", .done = "{}: schedule {} is deleted", .missing = no_schedule},
     {"topics peek", "TOPIC", "show a topic's messages without consuming them", "topics peek orders --limit 3", NULL,
-     LISTED | WITH(FROM), operator_peek, .columns = messages, .missing = no_topic},
+     LISTED | NAMED | WITH(FROM), operator_peek, .columns = messages, .missing = no_topic},
     {"topics publish", "TOPIC MESSAGE [NAME=VALUE]...", "publish a message to a topic",
      "topics publish orders 'a test'",
      "The message's fields are key, priority, delay_ms, deliver_at, ttl_ms, dedup_id, max_attempts and, with "
      "--latest,\n"
      "  max_delay_ms. Durations take units, like delay_ms=5m. The MESSAGE - is all of standard input, with its line "
-     "ends.",
+     "ends.\n"
+     "  With --unique-id, nothing is stored while a message with that id is unfinished.",
      SHOWN | WITH(TENANT) | WITH(UNIQUE_ID) | WITH(LATEST) | WITH(OUTCOME), operator_publish,
      .path = "/v1/topics/{}/messages", .missing = no_topic_yet},
     {"topics receive", "TOPIC GROUP", "consume messages: print and acknowledge them",
@@ -452,8 +458,10 @@ static const struct command commands[] = {
      LISTED | WITH(TENANT), operator_call, .path = "/v1/topics/{}/groups/{}/dead-letters", .columns = dead_letters,
      .missing = no_group},
     {"topics redrive", "TOPIC GROUP [ID]", "redeliver a group's dead letters",
-     "topics redrive orders billing --max 100", "With an ID it redelivers only that dead letter.", SHOWN | WITH(MAX),
-     operator_redrive, .path = "/v1/topics/{}/groups/{}/dead-letters/redrive", .missing = no_group},
+     "topics redrive orders billing --max 100",
+     "With an ID it redelivers only that dead letter, and with --tenant only that tenant's.",
+     SHOWN | WITH(MAX) | WITH(TENANT), operator_redrive, .path = "/v1/topics/{}/groups/{}/dead-letters/redrive",
+     .missing = no_group},
     {"topics redrive-children", "TOPIC GROUP ID", "redeliver the dead children of one job",
      "topics redrive-children albums workers 3-42",
      "It descends into a tree, and exits with 1 while it must be repeated for a higher level. Once `topics job` shows "
@@ -462,13 +470,16 @@ static const struct command commands[] = {
     {"topics remove", "TOPIC ID", "erase one message, in any state and for all groups", "topics remove orders 3-42",
      NULL, ASKED, operator_call, .method = "DELETE", .path = "/v1/topics/{}/messages/{}?force=true",
      .question = "{}: this erases message {}.", .done = "{}: message {} is erased", .missing = no_message},
-    {"topics cancel", "TOPIC ID", "cancel a job unless it has finished, and interrupt its worker",
-     "topics cancel orders 3-42", "Exits with 1 if it was too late. To erase a job in any state, use topics remove.",
-     ASKED, operator_cancel, .path = "/v1/topics/{}/messages/{}/cancel", .question = "{}: this cancels job {}.",
+    {"topics cancel", "TOPIC [ID]", "cancel a job unless it has finished, and interrupt its worker",
+     "topics cancel orders 3-42",
+     "In place of ID, give --unique-id, with the --tenant and --key that the job was published with.\n"
+     "  Exits with 1 if it was too late, or if there is no such job. To erase a job in any state, use topics remove.",
+     ASKED | NAMED, operator_cancel, .path = "/v1/topics/{}/messages/{}/cancel", .question = "{}: this cancels job {}.",
      .missing = no_message},
-    {"topics cancel-job", "TOPIC ID", "cancel a job unless it has finished, and show the state that it had",
+    {"topics cancel-job", "TOPIC [ID]", "cancel a job unless it has finished, and show the state that it had",
      "topics cancel-job orders 3-42", "Like topics cancel, but it asks no question, and exits with 0 also if too late.",
-     SHOWN, operator_call, .method = "POST", .path = "/v1/topics/{}/messages/{}/cancel", .missing = no_message},
+     SHOWN | NAMED, operator_call_for_job, .method = "POST", .path = "/v1/topics/{}/messages/{}/cancel",
+     .missing = no_message},
     {"topics remove-dead", "TOPIC GROUP ID", "delete one dead letter", "topics remove-dead orders billing 3-42", NULL,
      ASKED, operator_call, .method = "DELETE", .path = "/v1/topics/{}/groups/{}/dead-letters/{}",
      .question = "{}: group {} loses dead letter {}.", .done = "{}: group {} no longer has dead letter {}",

@@ -174,7 +174,8 @@ const struct field subscribe_in_fields[] = {
         FIELD_ID(19, queue_message_out, sender, 0), FIELD_STRING(20, queue_message_out, dedup_id, 0, 0, 0),         \
         FIELD_STRING(25, queue_message_out, tenant, 0, 0, 0),                                                       \
         FIELD_INT(40, queue_message_out, max_attempts, 1, LIMIT_ATTEMPTS, 0)
-const struct field queue_message_out_fields[] = {SHOWN_FIELDS, FIELDS_NAMED("Message")};
+const struct field queue_message_out_fields[] = {SHOWN_FIELDS, FIELD_STRING(26, queue_message_out, unique_id, 0, 0, 0),
+                                                 FIELDS_NAMED("Message")};
 static const struct field delivery_out_fields[] = {
     SHOWN_FIELDS,
     FIELD_INT(6, queue_message_out, attempt, 1, INT64_MAX, FIELD_REQUIRED),
@@ -183,6 +184,7 @@ static const struct field delivery_out_fields[] = {
     FIELD_BOOL(16, queue_message_out, last_attempt, 0),
     FIELD_STRING(14, queue_message_out, last_error, 0, 0, FIELD_TEXT),
     FIELD_TIME(21, queue_message_out, first_delivered_at, 0),
+    FIELD_ANY(22, queue_message_out, progress, 0, FIELD_TEXT),
     FIELD_INT(50, queue_message_out, step, 1, INT64_MAX, 0),
     FIELD_ANY(51, queue_message_out, data, 0, FIELD_TEXT),
     FIELD_OBJECTS(52, queue_message_out, children, child_job_fields, struct related_job, 0, LIMIT_FORK_CHILDREN, 0),
@@ -255,10 +257,15 @@ static const struct field fail_in_fields[] = {
 const struct field results_out_fields[] = {FIELD_STRINGS(1, results_out, results, FIELD_REQUIRED),
                                            FIELDS_NAMED("Settled")};
 
-const struct field browse_in_fields[] = {FIELD_STRING(1, browse_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
-                                         FIELD_STRING(2, browse_in, from, 1, 64, FIELD_QUERY),
-                                         FIELD_INT(3, browse_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
-                                         FIELD_CURSOR(4, browse_in), FIELDS_END};
+const struct field browse_in_fields[] = {
+    FIELD_STRING(1, browse_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
+    FIELD_STRING(2, browse_in, from, 1, 64, FIELD_QUERY),
+    FIELD_INT(3, browse_in, limit, 1, LIMIT_PAGE, FIELD_QUERY),
+    FIELD_CURSOR(4, browse_in),
+    FIELD_STRING(5, browse_in, unique_id, 1, LIMIT_DEDUP_ID_BYTES, FIELD_QUERY | FIELD_IN_BYTES),
+    FIELD_TENANT(6, browse_in, FIELD_QUERY),
+    FIELD_STRING(7, browse_in, key, 1, LIMIT_QUEUE_MESSAGE_KEY_BYTES, FIELD_QUERY | FIELD_IN_BYTES),
+    FIELDS_END};
 static const struct field queue_groups_in_fields[] = {
     FIELD_STRING(1, queue_groups_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY), FIELD_CURSOR(2, queue_groups_in),
     FIELD_INT(3, queue_groups_in, limit, 1, LIMIT_PAGE, FIELD_QUERY), FIELDS_END};
@@ -299,7 +306,9 @@ const struct field delete_dead_letters_fields[] = {
 const struct field redrive_in_fields[] = {FIELD_STRING(1, redrive_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_STRING(2, redrive_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                           FIELD_LIST(3, redrive_in, ids, 1, LIMIT_BATCH, 0),
-                                          FIELD_INT(4, redrive_in, max, 1, LIMIT_REDRIVE, 0), FIELDS_END};
+                                          FIELD_INT(4, redrive_in, max, 1, LIMIT_REDRIVE, 0),
+                                          FIELD_TENANT(5, redrive_in, 0),
+                                          FIELDS_END};
 static const char *const seeks[] = {"start", "end", "time", NULL};
 const struct field seek_in_fields[] = {FIELD_STRING(1, seek_in, topic, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),
                                        FIELD_STRING(2, seek_in, group, 1, LIMIT_TOPIC_BYTES, NAME_QUERY),

@@ -165,8 +165,11 @@ struct receive_ask {
 struct received {
     uint64_t smallest, id; /* of the delivery; id 0: nothing was there */
     uint32_t gid;
-    uint8_t more;        /* there may be more: what was looked at could not be delivered */
-    uint8_t has_skipped; /* it is empty, but has parked or skipped messages; since RECEIVE_RACES_SINCE */
+    uint8_t more; /* there may be more: what was looked at could not be delivered */
+    union {
+        uint8_t has_skipped; /* id 0: it has parked or skipped messages; since RECEIVE_RACES_SINCE */
+        uint8_t is_fresh;    /* else: no message was pending, so none has progress; since CHECKPOINT_SINCE */
+    };
     uint8_t has_buried;
     uint8_t is_fenced; /* RECEIVE_NAMED: a retry has overtaken it */
 };

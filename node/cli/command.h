@@ -38,6 +38,7 @@ enum option {
     OPTION_MAX,
     OPTION_TENANT,
     OPTION_UNIQUE_ID,
+    OPTION_KEY,
     OPTION_LATEST,
     OPTION_OUTCOME,
     OPTION_WAIT,
@@ -83,6 +84,7 @@ enum option {
     OPTION_AB,
     OPTIONS
 };
+_Static_assert(OPTIONS <= 64, "command.options has a bit for each");
 #define WITH(option) (UINT64_C(1) << OPTION_##option)
 
 struct column; /* node/cli/operator_table.h */

@@ -145,16 +145,27 @@ static size_t print_items(const struct line *line, struct listing *listing, cons
     return json_array_size(items);
 }
 
-int operator_list(struct line *line, const char *path, const struct column *columns, const char *missing)
+static void add_state(json_t *items, const char *state)
+{
+    for (size_t i = 0; state != NULL && i < json_array_size(items); i++) {
+        json_t *item = json_array_get(items, i);
+        const char *own = json_is_true(json_object_get(item, "parked")) ? "parked" : state;
+        CHECK(json_object_set_new(item, "state", json_string(own)) == 0);
+    }
+}
+
+/* Prints one list, and adds its items to *count. */
+static int print_part(struct line *line, struct list_part part, struct listing *listing, const char *missing,
+                      size_t *count)
 {
     enum { PAGE = 200 };
-    struct listing listing = {.columns = columns};
+    const char *path = part.path;
     struct buf cursor = {0};
     bool paged = (line->command->options & WITH(LIMIT)) != 0 && strstr(path, "limit=") == NULL;
     const char *limit = line->options[OPTION_LIMIT];
-    size_t most = limit == NULL ? SIZE_MAX : strtoull(limit, NULL, 10), count = 0;
+    size_t most = limit == NULL ? SIZE_MAX : strtoull(limit, NULL, 10);
     int end = END_GOOD;
-    for (bool more = true; more && end == END_GOOD;) {
+    for (bool more = *count == 0 || *count < most; more && end == END_GOOD;) {
         struct buf target = {0}, body = {0};
         buf_add_str(&target, path);
         if (line->options[OPTION_TENANT] != NULL) {
@@ -163,7 +174,7 @@ int operator_list(struct line *line, const char *path, const struct column *colu
         }
         if (paged) {
             buf_printf(&target, "%climit=%zu%.*s", memchr(target.ptr, '?', target.len) == NULL ? '?' : '&',
-                       most - count < PAGE ? most - count : PAGE, (int)cursor.len, (const char *)cursor.ptr);
+                       most - *count < PAGE ? most - *count : PAGE, (int)cursor.len, (const char *)cursor.ptr);
         }
         buf_add_char(&target, 0);
         int status = operator_ask(line, "GET", (const char *)target.ptr, BYTES_NONE, &body);
@@ -172,20 +183,43 @@ int operator_list(struct line *line, const char *path, const struct column *colu
         if (page == NULL) {
             end = operator_answer(line, status, &body, missing);
         } else {
-            count += print_items(line, &listing, json_object_get(page, "items"), count);
+            json_t *items = json_object_get(page, "items");
+            add_state(items, part.state);
+            if (part.state == NULL || json_array_size(items) > 0) { /* an empty list must not decide the widths */
+                *count += print_items(line, listing, items, *count);
+            }
         }
-        more = paged && next != NULL && count < most;
+        more = paged && next != NULL && *count < most;
         cursor.len = 0;
         buf_printf(&cursor, "&cursor=%s", next == NULL ? "" : next);
         json_decref(page);
         buf_free(&target);
         buf_free(&body);
     }
-    if (line->json && end == END_GOOD) {
-        (void)puts(count == 0 ? "{\"items\":[]}" : "]}");
-    }
     buf_free(&cursor);
     return end;
+}
+
+int operator_list_parts(struct line *line, const struct list_part *parts, size_t len, const struct column *columns,
+                        const char *missing)
+{
+    struct listing listing = {.columns = columns};
+    size_t count = 0;
+    int end = END_GOOD;
+    for (size_t i = 0; i < len && end == END_GOOD; i++) {
+        end = print_part(line, parts[i], &listing, missing, &count);
+    }
+    if (line->json && end == END_GOOD) {
+        (void)puts(count == 0 ? "{\"items\":[]}" : "]}");
+    } else if (end == END_GOOD && !listing.begun) {
+        listing_print(&listing, NULL);
+    }
+    return end;
+}
+
+int operator_list(struct line *line, const char *path, const struct column *columns, const char *missing)
+{
+    return operator_list_parts(line, &(struct list_part){.path = path}, 1, columns, missing);
 }
 
 /* ---- commands that are one request ---- */

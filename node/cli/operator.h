@@ -69,6 +69,13 @@ void operator_fill(struct buf *out, const char *text, const struct line *line, b
 void operator_escape(struct buf *out, const char *text);
 /* Prints a list of the API, page after page if the command has --limit. */
 int operator_list(struct line *line, const char *path, const struct column *columns, const char *missing);
+/* The same for several lists in one table. */
+struct list_part {
+    const char *path;
+    const char *state; /* if not NULL, each item gets it as a member */
+};
+int operator_list_parts(struct line *line, const struct list_part *parts, size_t len, const struct column *columns,
+                        const char *missing);
 /* Asks a terminal. Returns true also where nobody can be asked. */
 bool operator_is_sure(const struct line *line, const char *question);
 
@@ -94,6 +101,7 @@ int operator_list_jobs(struct line *line);
 int operator_publish(struct line *line);
 int operator_job(struct line *line);
 int operator_cancel(struct line *line);
+int operator_call_for_job(struct line *line);
 int operator_receive(struct line *line);
 int operator_space_export(struct line *line);
 int operator_space_people(struct line *line);

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "node/base/clock.h"
+#include "node/cli/job_name.h"
 #include "node/cli/operator.h"
 
 enum { POLL_MS = 20000, TRIES = 5 };
@@ -19,7 +20,7 @@ static bool has_ended(struct bytes response, bool *out_is_done)
     return is_finished;
 }
 
-int operator_job(struct line *line)
+static int show_job(struct line *line)
 {
     uint64_t wait_ms;
     if (line->options[OPTION_WAIT] == NULL) {
@@ -63,7 +64,7 @@ static void print_cancellation(const struct line *line, const char *state)
     }
 }
 
-int operator_cancel(struct line *line)
+static int cancel_job(struct line *line)
 {
     struct buf path = {0}, question = {0}, response = {0};
     operator_fill(&question, line->command->question, line, false);
@@ -89,4 +90,19 @@ int operator_cancel(struct line *line)
     json_decref(result);
     const int end = operator_answer(line, status, &response, line->command->missing);
     return is_too_late ? END_FAILED : end;
+}
+
+int operator_job(struct line *line)
+{
+    return job_name_run(line, 2, show_job);
+}
+
+int operator_cancel(struct line *line)
+{
+    return job_name_run(line, 1, cancel_job);
+}
+
+int operator_call_for_job(struct line *line)
+{
+    return job_name_run(line, 1, operator_call);
 }

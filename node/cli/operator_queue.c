@@ -8,6 +8,7 @@
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
 #include "node/base/text_file.h"
+#include "node/cli/job_name.h"
 #include "node/cli/operator.h"
 #include "node/cli/operator_jobs.h"
 #include "node/cli/operator_page.h"
@@ -18,6 +19,9 @@ enum { POLL_MS = 20000 };
 int operator_peek(struct line *line)
 {
     const char *limit = line->options[OPTION_LIMIT], *from = line->options[OPTION_FROM];
+    if (job_name_is_given(line)) {
+        return job_name_peek(line);
+    }
     struct buf path = {0}, body = {0};
     operator_fill(&path, "/v1/topics/{}/messages", line, true);
     path.len--;
@@ -35,11 +39,33 @@ int operator_peek(struct line *line)
 
 int operator_list_jobs(struct line *line)
 {
-    struct buf path = {0};
-    operator_fill(&path, line->words_len > 2 ? "/v1/topics/{}/groups/{}/jobs?state={}" : "/v1/topics/{}/groups/{}/jobs",
-                  line, true);
-    int end = operator_list(line, (const char *)path.ptr, line->command->columns, line->command->missing);
-    buf_free(&path);
+    static const struct list_part lists[] = {{"/v1/topics/{}/delayed-messages", "delayed"},
+                                             {"/v1/topics/{}/groups/{}/jobs?state=ready", "ready"},
+                                             {"/v1/topics/{}/groups/{}/jobs?state=in_flight", "in_flight"},
+                                             {"/v1/topics/{}/groups/{}/jobs?state=waiting", "waiting"},
+                                             {"/v1/topics/{}/groups/{}/dead-letters", "dead"},
+                                             {"/v1/topics/{}/groups/{}/jobs?state=done", "done"}};
+    const char *state = line->words_len > 2 ? line->words[2] : "ready";
+    struct buf paths[ARRAY_LEN(lists)] = {0};
+    struct list_part parts[ARRAY_LEN(lists)];
+    size_t len = 0;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        if (strcmp(state, "all") == 0 || strcmp(state, lists[i].state) == 0) {
+            operator_fill(&paths[len], lists[i].path, line, true);
+            parts[len] = (struct list_part){(const char *)paths[len].ptr, lists[i].state};
+            len++;
+        }
+    }
+    if (len == 0) {
+        (void)fprintf(stderr,
+                      "belfry: the state must be delayed, ready, in_flight, waiting, dead, done or all, not '%s'\n",
+                      state);
+        return END_FAILED;
+    }
+    const int end = operator_list_parts(line, parts, len, line->command->columns, line->command->missing);
+    for (size_t i = 0; i < len; i++) {
+        buf_free(&paths[i]);
+    }
     return end;
 }
 
@@ -50,6 +76,9 @@ int operator_redrive(struct line *line)
     json_out_open(&body, NULL, '{');
     if (line->options[OPTION_MAX] != NULL) {
         json_out_raw(&body, "max", bytes_str(line->options[OPTION_MAX]));
+    }
+    if (line->options[OPTION_TENANT] != NULL) {
+        json_out_str(&body, "tenant", line->options[OPTION_TENANT]);
     }
     if (line->words_len > 2) {
         json_out_open(&body, "ids", '[');

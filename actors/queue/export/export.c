@@ -117,7 +117,7 @@ static void describe_notes(const struct job_view *view, struct exported_job *out
     if (view->last_error.len > 0) {
         JOB(last_error, view->last_error);
     }
-    if (note->progress.len > 0) {
+    if (job_note_checkpoint(note).len > 0) {
         const size_t mark = note->progress.ptr[0] == JOB_NOTE_STRING_MARK;
         JOB(progress, bytes_of(note->progress.ptr + mark, note->progress.len - mark));
     }

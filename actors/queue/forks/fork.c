@@ -164,6 +164,9 @@ static enum err store_fork(struct queue *queue, struct queue_group *group, const
     if (own.overdraft != 0) {
         *overdraft = own.overdraft;
     }
+    if (note.progress.len > 0 && queue->ctx->known >= CHECKPOINT_SINCE) { /* the next step must not skip its work */
+        JOB_NOTE_SET(&note, is_progress_stale, true);
+    }
     FORK_SET(&fork, step, previous.step + 1);
     FORK_SET(&fork, delivery, (int64_t)receipt->id);
     return fork_state_store(queue, group, receipt->number, note, &fork);

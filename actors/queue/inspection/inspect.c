@@ -168,13 +168,18 @@ enum err inspect_begin_tenant_list(struct procedure *p, struct bytes cursor, str
     return OK;
 }
 
+unsigned inspect_scan_cost(const struct queue_message *message)
+{
+    return 1 + (unsigned)(queue_message_bytes(message) * LIMIT_SCAN_ROWS / LIMIT_PAGE_BYTES);
+}
+
 bool inspect_omits(struct procedure *p, const struct queue_message *message)
 {
     struct client *st = p->state;
     if (st->tenant == 0 || message->tenant_hash == st->tenant) {
         return false;
     }
-    st->tries += 1 + (unsigned)(queue_message_bytes(message) * LIMIT_SCAN_ROWS / LIMIT_PAGE_BYTES);
+    st->tries += inspect_scan_cost(message);
     return true;
 }
 

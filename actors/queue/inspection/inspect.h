@@ -21,6 +21,8 @@ bool inspect_next_shard(struct procedure *p);
 enum err inspect_begin_list(struct procedure *p, struct bytes cursor) MUST_USE;
 /* The same for a list that may be restricted to one tenant. It then reads only that tenant's partition. */
 enum err inspect_begin_tenant_list(struct procedure *p, struct bytes cursor, struct bytes tenant) MUST_USE;
+/* What reading the message counts toward LIMIT_SCAN_ROWS. */
+unsigned inspect_scan_cost(const struct queue_message *message);
 /* Whether such a list leaves the message out. That counts toward LIMIT_SCAN_ROWS in `tries`, by the message's size. */
 bool inspect_omits(struct procedure *p, const struct queue_message *message);
 /* With remote rows: fetches a page of delayed messages in few round trips. */
@@ -38,6 +40,12 @@ enum err inspect_open_shard(struct procedure *p, uint64_t *out_tid, struct topic
 void inspect_add_name_cursor(struct buf *out, struct bytes name);
 enum err inspect_parse_name_cursor(struct bytes cursor, struct bytes *out_name, bool *out_must_exist);
 size_t inspect_limit_of(int64_t given);
+
+/* ---- inspect_dead_letters.c ---- */
+
+/* The message of a ROW_DEAD or a ROW_RETURNED. */
+enum err dead_letter_message(struct message_reader *reader, uint64_t number, struct bytes row,
+                             struct queue_message *out) MUST_USE;
 
 /* ---- inspect_topic.c ---- */
 

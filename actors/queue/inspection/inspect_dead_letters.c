@@ -30,17 +30,25 @@ static enum err add_fork(struct procedure *p, uint64_t tid, uint32_t gid, uint64
 }
 
 /* One that came back from its next topic is whole; of the others the message is kept. */
+enum err dead_letter_message(struct message_reader *reader, uint64_t number, struct bytes row,
+                             struct queue_message *out)
+{
+    if (row.len < sizeof(struct dead)) {
+        return ERR_CORRUPT;
+    }
+    const struct bytes image = bytes_of(row.ptr + sizeof(struct dead), row.len - sizeof(struct dead));
+    return image.len > 0 ? queue_message_read(image, out) : message_reader_get(reader, number, out);
+}
+
 static enum err add_dead(struct procedure *p, struct message_reader *reader, uint32_t gid, uint64_t number,
                          struct bytes value)
 {
     struct client *st = p->state;
-    struct bytes row, error;
+    struct bytes error;
     struct queue_message message;
     struct dead dead;
-    TRY(value.len >= sizeof dead ? OK : ERR_CORRUPT);
+    TRY(dead_letter_message(reader, number, value, &message));
     memcpy(&dead, value.ptr, sizeof dead);
-    row = bytes_of(value.ptr + sizeof dead, value.len - sizeof dead);
-    TRY(row.len > 0 ? queue_message_read(row, &message) : message_reader_get(reader, number, &message));
     if (inspect_omits(p, &message)) {
         return OK;
     }

@@ -1,12 +1,122 @@
-/* Lists a topic's messages, or shows one. */
+/* Lists a topic's messages, or shows one by its id or its unique_id. */
 #include "actors/queue/inspection/inspect.h"
 
+#include "actors/queue/interface/message_encode.h"
 #include "actors/queue/procedures/client.h"
+#include "node/base/json_out.h"
+
+/* Finds a message of the shard at hand, also a delayed one. Errors: ERR_NOT_FOUND. */
+static enum err find_message(struct procedure *p, uint64_t tid, uint64_t id, struct queue_message *out)
+{
+    struct rows *rows = inspect_shard_rows(p);
+    struct queue_key delayed = queue_key(tid, ROW_DELAYED);
+    struct bytes row;
+    uint64_t number;
+    TRY(queue_number_of(rows, tid, id, &number));
+    enum err err = queue_message_find(rows, tid, number, out);
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    key_u64_add(&delayed, id);
+    TRY(rows_get(rows, TABLE_QUEUE, key_of(&delayed), &row));
+    return queue_message_read(row, out);
+}
+
+/* ---- by unique_id ---- */
+
+static struct message_name name_of(const struct browse_in *in)
+{
+    return (struct message_name){.unique_id = in->unique_id, .tenant = in->tenant, .key = in->key};
+}
+
+/* A topic may ignore the tenant or the key in a digest, so both are compared: a caller who names a tenant never gets
+ * another tenant's job. Errors: ERR_NOT_FOUND. */
+static enum err find_named(struct procedure *p, const uint8_t *digest, uint64_t tid, struct queue_message *out)
+{
+    const struct message_name name = name_of(p->in);
+    struct queue queue = {.rows = inspect_shard_rows(p), .tid = tid};
+    struct unique_holder holder;
+    TRY(unique_holder_find(&queue, digest, &holder));
+    TRY(find_message(p, tid, holder.id, out));
+    if (name.tenant.len > 0 && out->tenant_hash != queue_message_key_hash(name.tenant)) {
+        return ERR_NOT_FOUND;
+    }
+    return name.key.len == 0 || bytes_eq(out->key, name.key) ? OK : ERR_NOT_FOUND;
+}
+
+/* Ends an empty page with what the request may have left out. */
+static enum err end_with_hint(struct procedure *p, const struct topic *topic)
+{
+    const struct browse_in *in = p->in;
+    struct buf *out = &p->reply->body;
+    const bool has_tenant = in->tenant.len > 0, has_key = in->key.len > 0;
+    buf_printf(out, "],\"next_cursor\":null,\"hint\":\"The topic has no message with this unique_id%s%s.",
+               has_tenant ? " and tenant" : "", has_key ? " and key" : "");
+    if (!has_tenant && (topic->scope_by_tenant || topic->partitions > 1)) {
+        buf_add_lit(out, " If it was published with a tenant, give that tenant too.");
+    }
+    if (!has_key && topic->partitions > 1 && !(has_tenant && topic->scope_by_tenant)) {
+        buf_add_lit(out, " If it was published with a key, give that key too.");
+    }
+    buf_add_lit(out, " A job that was cancelled or erased has lost its name.\"}");
+    return procedure_done(p);
+}
+
+static enum err named_read(struct procedure *p)
+{
+    struct client *st = p->state;
+    const struct name_location location = message_name_locate(&st->handle.topic, name_of(p->in));
+    st->shard = location.shard;
+    st->item = arena_copy(p->arena, bytes_of(location.digest, sizeof location.digest));
+    procedure_read(p, client_partition(p, st->shard));
+    return OK;
+}
+
+static enum err named_inspect(struct procedure *p)
+{
+    const struct browse_in *in = p->in;
+    const struct client *st = p->state;
+    struct buf *out = &p->reply->body;
+    struct queue_message message;
+    struct topic_state state;
+    uint64_t tid;
+    TRY(inspect_open_shard(p, &tid, &state));
+    enum err err = find_named(p, st->item.ptr, tid, &message);
+    if (err == ERR_NOT_FOUND && in->tenant.len > 0) { /* it may be older than a change of that setting */
+        struct topic earlier = st->handle.topic;
+        earlier.scope_by_tenant = !earlier.scope_by_tenant;
+        const struct name_location location = message_name_locate(&earlier, name_of(in));
+        err = find_named(p, location.digest, tid, &message);
+    }
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? end_with_hint(p, &st->handle.topic) : err;
+    }
+    json_message(p, client_partition(p, st->shard), &message, NULL);
+    out->len--; /* reopen the object */
+    json_out_text(out, "unique_id", in->unique_id);
+    buf_add_char(out, '}');
+    return inspect_end_list(p);
+}
+
+static const struct step named_steps[] = {{"read", named_read, false}, {"look", named_inspect, false}, {0}};
+
+/* ---- in order ---- */
 
 static enum err browse_begin(struct procedure *p)
 {
     const struct browse_in *in = p->in;
-    return inspect_begin_list(p, in->cursor.len > 0 ? in->cursor : in->from);
+    const struct bytes start = in->cursor.len > 0 ? in->cursor : in->from;
+    TRY(inspect_begin_list(p, start));
+    if (in->unique_id.len == 0) {
+        return in->tenant.len == 0 && in->key.len == 0
+                   ? OK
+                   : reply_invalid(p->reply, "unique_id", "required", "A tenant or a key needs a unique_id");
+    }
+    if (start.len > 0) {
+        return reply_invalid(p->reply, "unique_id", "conflict", "A unique_id names one message: omit from and cursor");
+    }
+    procedure_chain(p, named_steps);
+    return OK;
 }
 
 static enum err browse_inspect(struct procedure *p)
@@ -48,19 +158,10 @@ static enum err queue_message_inspect(struct procedure *p)
 {
     struct client *st = p->state;
     struct topic_state state;
-    uint64_t tid, number;
-    struct bytes row;
+    uint64_t tid;
     struct queue_message message;
     TRY(inspect_open_shard(p, &tid, &state));
-    TRY(queue_number_of(inspect_shard_rows(p), tid, st->at, &number));
-    enum err err = queue_message_find(inspect_shard_rows(p), tid, number, &message);
-    if (err == ERR_NOT_FOUND) { /* delayed, perhaps */
-        struct queue_key key = queue_key(tid, ROW_DELAYED);
-        key_u64_add(&key, st->at);
-        TRY(rows_get(inspect_shard_rows(p), TABLE_QUEUE, key_of(&key), &row));
-        err = queue_message_read(row, &message);
-    }
-    TRY(err);
+    TRY(find_message(p, tid, st->at, &message));
     p->reply->type = "application/json";
     json_message(p, client_partition(p, st->shard), &message, NULL);
     return procedure_done(p);

@@ -30,9 +30,9 @@ const struct field delayed_in_fields[] = {
 
 struct job_out {
     struct fieldset set;
-    struct bytes id, last_error, progress, result, dead_children;
+    struct bytes id, last_error, progress, result, dead_children, tenant;
     int state, reason, held_by, result_lost;
-    int64_t attempts, deliver_at, lease_until, died_at;
+    int64_t attempts, deliver_at, lease_until, died_at, ended_at;
     bool finished;
     int64_t step;
     struct child_counts children;
@@ -49,6 +49,8 @@ const struct field job_out_fields[] = {
     FIELD_STRING(8, job_out, last_error, 0, 0, FIELD_TEXT),
     FIELD_ANY(9, job_out, progress, 0, FIELD_TEXT),
     FIELD_ANY(10, job_out, result, 0, FIELD_TEXT),
+    FIELD_STRING(11, job_out, tenant, 0, 0, 0),
+    FIELD_TIME(12, job_out, ended_at, 0),
     FIELD_ENUM(20, job_out, held_by, hold_names, 0),
     FIELD_BOOL(21, job_out, finished, 0),
     FIELD_INT(30, job_out, step, 1, INT64_MAX, 0),
@@ -118,6 +120,13 @@ static void show_view(struct procedure *p, const struct job_view *view, struct j
     if (view->job.dead.reason != 0) {
         OUT(reason, (int)view->job.dead.reason - 1);
         OUT(died_at, past_date(p, view->job.dead.at));
+    }
+    if (job_view_ended_at(view) != 0) {
+        OUT(ended_at, past_date(p, job_view_ended_at(view)));
+    }
+    const struct bytes tenant = job_view_tenant(view);
+    if (tenant.len > 0) {
+        OUT(tenant, tenant);
     }
     if (view->last_error.len > 0) {
         OUT(last_error, view->last_error);

@@ -2,7 +2,7 @@
 #include "actors/queue/interface/delivered.h"
 
 #include "actors/queue/procedures/probes.h"
-#include "actors/queue/rows/fork_note.h"
+#include "actors/queue/rows/job_note.h"
 
 enum err queue_each_delivered(struct procedure *p, const struct queue_lease *lease,
                               enum err (*visit)(struct procedure *p, const struct delivered *one, void *data),
@@ -27,7 +27,8 @@ enum err queue_each_delivered(struct procedure *p, const struct queue_lease *lea
     struct message_reader reader = {.rows = rows, .tid = tid};
     struct delivered one = {
         .rows = rows, .topic = &topic, .receipt = {lease->partition, received->gid, received->smallest, received->id}};
-    TRY(fork_notes_may_exist(rows, tid, received->gid, &one.has_forks));
+    TRY(job_notes_may_exist(rows, tid, received->gid, &one.has_notes, &one.has_forks));
+    one.has_notes = one.has_forks || (one.has_notes && !received->is_fresh);
     for (size_t i = 0; i < delivery.len; i++) {
         one.entry = &delivery.entries[i];
         one.receipt.number = one.entry->number;

@@ -22,6 +22,7 @@ struct delivered {
     struct queue_message message;
     struct receipt receipt;
     int64_t first_date; /* of its first attempt; 0: the topic does not keep metadata */
+    bool has_notes;     /* its note may have anything for the consumer */
     bool has_forks;     /* its group has parents or children */
 };
 /* Calls `visit` for each message of the delivery. One whose lease is over already has none. */

@@ -98,6 +98,21 @@ static struct bytes with_trace(struct procedure *p, struct bytes headers)
     return field_map_end(&draft, p->arena);
 }
 
+#define UNIQUE_SCOPE "unique"
+
+/* Makes the digest of an id one of its tenant and key, as far as the topic tells those apart. */
+static inline void scope_identity(const struct topic *topic, bool is_unique, struct bytes key, struct bytes tenant,
+                                  uint8_t *digest)
+{
+    if (topic->scope_by_tenant && tenant.len > 0) {
+        identity_scope_toggle(digest, topic->dedup_per_key && !is_unique ? key : BYTES_NONE, tenant);
+    } else if (topic->partitions > 1) {
+        identity_scope_toggle(digest, key, tenant);
+    } else if (topic->dedup_per_key && !is_unique) {
+        identity_scope_toggle(digest, key, BYTES_NONE);
+    }
+}
+
 /* The digest of its dedup_id or unique_id. */
 static enum err encode_identity(struct procedure *p, const struct message_encoder *encoder,
                                 const struct queue_message_in *in, struct bytes dedup_id, struct publish_head *head)
@@ -107,18 +122,11 @@ static enum err encode_identity(struct procedure *p, const struct message_encode
         return refuse_message(p, encoder, "unique_id", "conflict", "Set dedup_id or unique_id, not both");
     }
     /* No client can send the id of a schedule. */
-    const struct bytes scope = is_schedule(encoder) ? BYTES_LIT("schedule") : BYTES_LIT("unique");
+    const struct bytes scope = is_schedule(encoder) ? BYTES_LIT("schedule") : BYTES_LIT(UNIQUE_SCOPE);
     struct digest digest = is_unique ? digest_of(scope, in->unique_id) : digest_of(BYTES_LIT("dedup"), dedup_id);
     head->has_dedup = 1;
     memcpy(head->dedup, digest.b, sizeof head->dedup);
-    if (encoder->topic->scope_by_tenant && in->tenant.len > 0) {
-        identity_scope_toggle(head->dedup, encoder->topic->dedup_per_key && !is_unique ? in->key : BYTES_NONE,
-                              in->tenant);
-    } else if (encoder->topic->partitions > 1) {
-        identity_scope_toggle(head->dedup, in->key, in->tenant);
-    } else if (encoder->topic->dedup_per_key && !is_unique) {
-        identity_scope_toggle(head->dedup, in->key, BYTES_NONE);
-    }
+    scope_identity(encoder->topic, is_unique, in->key, in->tenant, head->dedup);
     return OK;
 }
 
@@ -273,6 +281,21 @@ static void choose_shard(const struct topic *topic, uint64_t hash, const struct 
         memcpy(&hash, head->dedup, sizeof hash);
     }
     out->shard = out->has_shard ? (unsigned)(hash % (uint64_t)topic->partitions) : 0;
+}
+
+struct name_location message_name_locate(const struct topic *topic, struct message_name name)
+{
+    const struct queue_message message = {.key_hash = queue_message_key_hash(name.key),
+                                          .tenant_hash = queue_message_key_hash(name.tenant)};
+    const struct digest digest = digest_of(BYTES_LIT(UNIQUE_SCOPE), name.unique_id);
+    struct publish_head head = {.has_dedup = 1};
+    struct encoded_message placed;
+    memcpy(head.dedup, digest.b, sizeof head.dedup);
+    scope_identity(topic, true, name.key, name.tenant, head.dedup);
+    choose_shard(topic, queue_message_placement(&message), &head, &placed);
+    struct name_location location = {.shard = placed.shard};
+    memcpy(location.digest, head.dedup, sizeof location.digest);
+    return location;
 }
 
 enum err message_encode(struct procedure *p, const struct message_encoder *encoder, const struct queue_message_in *in,

@@ -4,6 +4,7 @@
 
 #include "actors/queue/interface/operations.h"
 #include "actors/queue/reducers/message_source.h"
+#include "actors/queue/reducers/unique.h"
 
 struct message_encoder {
     enum message_source source;
@@ -18,6 +19,18 @@ struct encoded_message {
 /* Errors: ERR_INVALID_FIELDS and ERR_FORBIDDEN, with the reason in p->reply. */
 enum err message_encode(struct procedure *p, const struct message_encoder *encoder, const struct queue_message_in *in,
                         struct encoded_message *out) MUST_USE;
+
+/* The application's name for a message. `tenant` and `key` are empty if it has none. */
+struct message_name {
+    struct bytes unique_id, tenant, key;
+};
+struct name_location {
+    unsigned shard;
+    uint8_t digest[UNIQUE_DIGEST_BYTES];
+};
+/* Where message_encode puts a message with that name. */
+struct name_location message_name_locate(const struct topic *topic, struct message_name name);
+
 /* What a message of this caller stores as its `producer`. */
 struct id message_producer_of(const struct caller *caller);
 

@@ -108,7 +108,7 @@ struct receive_in {
 };
 struct queue_message_out { /* for the description of the API; answers are written by json.c */
     struct fieldset set;
-    struct bytes id, body, key, headers, receipt, last_error, attributes, dedup_id, tenant;
+    struct bytes id, body, key, headers, receipt, last_error, attributes, dedup_id, unique_id, tenant;
     int64_t max_attempts;
     struct id sender;
     int encoding, reason;
@@ -116,7 +116,7 @@ struct queue_message_out { /* for the description of the API; answers are writte
     int64_t lease_until;
     bool alone, last_attempt, parked;
     int64_t step;
-    struct bytes data, children;
+    struct bytes data, children, progress;
     struct child_counts child_counts;
     struct related_job parent;
 };
@@ -149,7 +149,7 @@ struct results_out {
 };
 struct browse_in {
     struct fieldset set;
-    struct bytes topic, from, cursor;
+    struct bytes topic, from, cursor, unique_id, tenant, key;
     int64_t limit;
 };
 struct queue_message_id_in {
@@ -167,7 +167,7 @@ struct dead_in {
 };
 struct redrive_in {
     struct fieldset set;
-    struct bytes topic, group, ids;
+    struct bytes topic, group, ids, tenant;
     int64_t max;
 };
 struct seek_in {

@@ -545,7 +545,8 @@ static enum err receive_got(struct procedure *p)
         procedure_report_wake(p, topic_watch_id(st->lease.topic), st->lease.received.id != 0);
     }
     const struct received *received = &st->lease.received;
-    if ((st->woken || p->stream != 0) && !received->more && !received->has_skipped && !received->is_fenced) {
+    if ((st->woken || p->stream != 0) && !received->more && (received->id != 0 || !received->has_skipped) &&
+        !received->is_fenced) {
         line_report_race(p, topic_watch_id(st->lease.topic), received->id != 0);
     }
     return take_lease(p);

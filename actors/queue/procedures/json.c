@@ -10,6 +10,7 @@
 #include "node/base/json_out.h"
 #include "node/base/json_text.h"
 #include "node/base/text.h"
+#include "node/codec/field_any.h"
 #include "node/codec/field_map.h"
 
 static void add_headers(struct buf *out, struct bytes packed)
@@ -162,6 +163,19 @@ struct delivery_writer {
     struct written_parent parent;
 };
 
+static enum err add_note(struct delivery_writer *writer, const struct delivered *one)
+{
+    struct job_note note;
+    TRY(job_note_find(one->rows, (uint64_t)one->topic->tid, one->receipt.gid, one->entry->number, &note));
+    struct bytes progress = job_note_checkpoint(&note);
+    if (field_any_take_json(&progress)) {
+        json_out_raw(writer->out, "progress", progress);
+    } else if (progress.len > 0) { /* after JOB_NOTE_STRING_MARK */
+        json_out_text(writer->out, "progress", bytes_of(progress.ptr + 1, progress.len - 1));
+    }
+    return one->has_forks ? fork_json_delivery(writer->out, &note, &writer->parent) : OK;
+}
+
 static enum err add_delivered(struct procedure *p, const struct delivered *one, void *data)
 {
     struct delivery_writer *writer = data;
@@ -173,10 +187,8 @@ static enum err add_delivered(struct procedure *p, const struct delivered *one, 
     if (one->first_date != 0) {
         json_out_time(out, "first_delivered_at", one->first_date);
     }
-    if (UNLIKELY(one->has_forks)) {
-        struct job_note note;
-        TRY(job_note_find(one->rows, (uint64_t)one->topic->tid, one->receipt.gid, one->entry->number, &note));
-        TRY(fork_json_delivery(out, &note, &writer->parent));
+    if (UNLIKELY(one->has_notes)) {
+        TRY(add_note(writer, one));
     }
     json_out_key(out, "receipt");
     buf_add_char(out, '"');

@@ -13,6 +13,7 @@
 #include "actors/queue/procedures/client.h"
 #include "actors/queue/procedures/control_procedure.h"
 #include "actors/queue/procedures/growth.h"
+#include "actors/queue/procedures/tenant_redrive.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/shared/quota.h"
 #include "actors/shared/unknown_user.h"
@@ -534,8 +535,6 @@ static enum err dead_send(struct procedure *p, enum dead_verb verb, int64_t most
     return OK;
 }
 
-enum { REDRIVE_IDS_STEP = 64 }; /* in one command: each may name a large message */
-
 /* Sets st->item to those that are named and in the partition at hand. */
 static enum err named(struct procedure *p, const struct redrive_in *in)
 {
@@ -570,6 +569,10 @@ static enum err redrive_send(struct procedure *p)
     bool given = FIELD_HAS(redrive_in_fields, in, struct redrive_in, ids);
     int64_t max = FIELD_HAS(redrive_in_fields, in, struct redrive_in, max) ? in->max : LIMIT_REDRIVE;
     size_t len = 1;
+    if (in->tenant.len > 0) {
+        procedure_chain(p, tenant_redrive_steps);
+        return given ? reply_invalid(p->reply, "/tenant", "conflict", "Set ids or tenant, not both") : OK;
+    }
     if (given) {
         TRY(st->item.len == 0 ? named(p, in) : OK);
         len = MIN(st->item.len, REDRIVE_IDS_STEP * sizeof(uint64_t));

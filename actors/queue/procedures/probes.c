@@ -59,8 +59,8 @@ enum err probe_delivery(const struct probe *probe, const struct hint *hint)
     TRY(delivery_find(shard.rows, probe->arena, shard.tid, (uint32_t)hint->gid, (uint64_t)hint->smallest,
                       (uint64_t)hint->number, &delivery));
     struct message_reader reader = {.rows = shard.rows, .tid = shard.tid};
-    bool has_forks;
-    TRY(fork_notes_may_exist(shard.rows, shard.tid, (uint32_t)hint->gid, &has_forks));
+    bool has_notes, has_forks;
+    TRY(job_notes_may_exist(shard.rows, shard.tid, (uint32_t)hint->gid, &has_notes, &has_forks));
     for (size_t i = 0; i < delivery.len; i++) {
         struct queue_message message;
         enum err err = message_reader_get(&reader, delivery.entries[i].number, &message);
@@ -69,7 +69,7 @@ enum err probe_delivery(const struct probe *probe, const struct hint *hint)
             struct bytes error;
             TRY(last_error_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &error));
         }
-        if (has_forks || (delivery.entries[i].attempts > 1 && delivery.date != 0)) {
+        if (has_forks || (has_notes && hint->limit > 0) || (delivery.entries[i].attempts > 1 && delivery.date != 0)) {
             struct job_note note;
             TRY(job_note_find(shard.rows, shard.tid, (uint32_t)hint->gid, delivery.entries[i].number, &note));
         }
@@ -79,8 +79,11 @@ enum err probe_delivery(const struct probe *probe, const struct hint *hint)
 
 void delivery_fetch(struct rows *rows, struct arena *arena, struct bytes topic, const struct received *received)
 {
-    struct hint hint = {
-        .topic = topic, .gid = received->gid, .smallest = (int64_t)received->smallest, .number = (int64_t)received->id};
+    struct hint hint = {.topic = topic,
+                        .gid = received->gid,
+                        .smallest = (int64_t)received->smallest,
+                        .number = (int64_t)received->id,
+                        .limit = !received->is_fresh};
     hint_give(rows, PROBE_DELIVERY, false, &hint);
     enum err err = probe_delivery(&(struct probe){.rows = rows, .arena = arena}, &hint);
     (void)err; /* the step meets it again */

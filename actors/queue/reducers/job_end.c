@@ -19,7 +19,8 @@ enum err job_end_record(struct queue *queue, const struct queue_group *group, co
                                 .status = view->status,
                                 .tenant = bytes_of(&tenant_hash, tenant_hash != 0 ? sizeof tenant_hash : 0),
                                 .producer = job_view_producer(view),
-                                .note = view->note};
+                                .note = view->note,
+                                .tenant_name = job_view_tenant(view)};
     struct dead failure = view->job.dead;
     failure.attempts = view->attempts;
     job_note_set_failure(&record.note, &failure, view->last_error);
@@ -46,6 +47,15 @@ static enum err keep_record(struct queue *queue, struct queue_group *group, uint
     return job_end_record(queue, group, &view, purpose);
 }
 
+/* The result of a job whose message is erased, with the time that job_note_result would have noted. */
+static void set_result(const struct queue *queue, struct job_note *note, struct bytes result)
+{
+    JOB_NOTE_SET(note, result, result);
+    if (result.len > 0 && queue->ctx->known >= RECORD_TENANT_SINCE) {
+        JOB_NOTE_SET(note, ended_at, queue->ctx->now_ms);
+    }
+}
+
 /* ---- without the setting ---- */
 
 static enum err keep_success(struct queue *queue, struct queue_group *group, uint64_t id, struct bytes result)
@@ -56,7 +66,7 @@ static enum err keep_success(struct queue *queue, struct queue_group *group, uin
     }
     struct job_record record = {
         .id = (int64_t)id, .gid = group->gid, .purpose = RECORD_FOR_WAITERS, .status = STATUS_DONE};
-    JOB_NOTE_SET(&record.note, result, result);
+    set_result(queue, &record.note, result);
     return job_record_put(queue, record);
 }
 
@@ -178,7 +188,7 @@ enum err job_end_ack_erased(struct queue *queue, struct queue_group *group, uint
         record.status = STATUS_DONE;
         record.note = (struct job_note){0};
         JOB_NOTE_SET(&record.note, progress, progress);
-        JOB_NOTE_SET(&record.note, result, result);
+        set_result(queue, &record.note, result);
         return job_record_put(queue, record);
     }
     if (err != ERR_NOT_FOUND || number >= queue->state.ends.dropped_before) {

@@ -20,20 +20,23 @@ enum { AGE_AT = 1, AGE_ID, AGE_GID };
 
 enum {
     RECORD_UNITS = 4,
+    FIRST_FIELDS = 9,        /* every record has them */
     RECORD_KEYS_BYTES = 100, /* the keys of both rows, with LMDB's overhead */
     EXPIRY_BATCH_MS = 1000   /* a busy topic erases its records once in this time */
 };
 
-static const struct field record_fields[] = {FIELD_INT(1, job_record, id, 0, INT64_MAX, 0),
-                                             FIELD_INT(2, job_record, gid, 0, UINT32_MAX, 0),
-                                             FIELD_INT(3, job_record, number, 0, INT64_MAX, 0),
-                                             FIELD_INT(4, job_record, purpose, 0, RECORD_PURPOSES - 1, 0),
-                                             FIELD_INT(5, job_record, at, 0, INT64_MAX, 0),
-                                             FIELD_INT(6, job_record, status, 0, STATUS_CANCELLED, 0),
-                                             FIELD_BLOB(7, job_record, tenant, 0),
-                                             FIELD_ID(8, job_record, producer, 0),
-                                             FIELD_OBJECT(9, job_record, note, job_note_fields, 0),
-                                             FIELDS_END};
+static const struct field record_fields[] = {
+    FIELD_INT(1, job_record, id, 0, INT64_MAX, 0),
+    FIELD_INT(2, job_record, gid, 0, UINT32_MAX, 0),
+    FIELD_INT(3, job_record, number, 0, INT64_MAX, 0),
+    FIELD_INT(4, job_record, purpose, 0, RECORD_PURPOSES - 1, 0),
+    FIELD_INT(5, job_record, at, 0, INT64_MAX, 0),
+    FIELD_INT(6, job_record, status, 0, STATUS_CANCELLED, 0),
+    FIELD_BLOB(7, job_record, tenant, 0),
+    FIELD_ID(8, job_record, producer, 0),
+    FIELD_OBJECT(9, job_record, note, job_note_fields, 0),
+    {FIELD_AT(TYPE_BYTES, 10, job_record, tenant_name, 0), .since = RECORD_TENANT_SINCE},
+    FIELDS_END};
 
 static int64_t lifetime_ms(const struct topic *topic, int64_t purpose)
 {
@@ -145,7 +148,10 @@ enum err job_record_put(struct queue *queue, struct job_record record)
 {
     struct buf packed = {0};
     record.at = queue->ctx->now_ms;
-    record.set.has = field_bit(ARRAY_LEN(record_fields) - 1) - 1;
+    record.set.has = field_bit(FIRST_FIELDS) - 1;
+    if (record.tenant_name.len > 0 && queue->ctx->known >= RECORD_TENANT_SINCE) {
+        FIELD_SET(record_fields, &record, struct job_record, tenant_name, record.tenant_name);
+    }
     field_pack(&packed, record_fields, &record);
     enum err err = store(queue, &record, buf_bytes(&packed));
     buf_free(&packed);

@@ -22,10 +22,11 @@ enum { RECORD_ALL_GROUPS = 0 }; /* the gid for a job that no group has met: it w
 struct job_record {
     struct fieldset set;
     int64_t id, gid, number, purpose, at;
-    int64_t status;       /* final, or STATUS_IN_FLIGHT until the worker settles */
-    struct bytes tenant;  /* its hash; empty: none */
-    struct id producer;   /* as in struct message_metadata */
-    struct job_note note; /* the result, or the reason */
+    int64_t status;           /* final, or STATUS_IN_FLIGHT until the worker settles */
+    struct bytes tenant;      /* its hash; empty: none */
+    struct id producer;       /* as in struct message_metadata */
+    struct job_note note;     /* the result, or the reason */
+    struct bytes tenant_name; /* empty: none, or written before RECORD_TENANT_SINCE */
 };
 
 /* The bytes of *out are arena memory. Errors: ERR_NOT_FOUND, also for an expired record. */

@@ -146,6 +146,8 @@ static enum err view_record(struct queue *queue, const struct queue_group *group
                              .job = {.state = JOB_AWAY, .number = (uint64_t)record->number},
                              .is_erased = true,
                              .recorded_producer = record->producer,
+                             .recorded_tenant = record->tenant_name,
+                             .recorded_at = record->at,
                              .note = record->note};
     view_noted_failure(out);
     if (group == NULL) {
@@ -200,6 +202,27 @@ struct id job_view_producer(const struct job_view *view)
     }
     message_metadata_read(&view->job.message, &metadata);
     return metadata.producer;
+}
+
+struct bytes job_view_tenant(const struct job_view *view)
+{
+    struct message_metadata metadata;
+    if (view->job.message.tenant_hash == 0) { /* also if it is erased */
+        return view->recorded_tenant;
+    }
+    message_metadata_read(&view->job.message, &metadata);
+    return metadata.tenant;
+}
+
+int64_t job_view_ended_at(const struct job_view *view)
+{
+    switch (view->status) {
+    case STATUS_DONE:
+    case STATUS_MOVED: return view->note.ended_at;
+    case STATUS_DEAD: return view->job.dead.at;
+    case STATUS_CANCELLED: return view->recorded_at;
+    default: return 0;
+    }
 }
 
 enum err job_view_find(struct queue *queue, struct queue_group *group, uint64_t id, const struct delivery_entry *flight,

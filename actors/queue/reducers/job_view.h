@@ -19,6 +19,8 @@ struct job_view {
     struct job_found job;
     bool is_erased; /* it comes from a record (job_end.h), and job.message is empty */
     struct id recorded_producer;
+    struct bytes recorded_tenant;
+    int64_t recorded_at;
     bool is_returned;             /* dead, because its next topic refused it (returned.h) */
     struct delivery_entry flight; /* if it is in flight */
     uint32_t attempts;
@@ -38,6 +40,11 @@ enum err job_view_find_awaited(struct queue *queue, struct queue_group *group, u
                                struct job_view *out) MUST_USE;
 /* As in struct message_metadata; none if it is unknown. */
 struct id job_view_producer(const struct job_view *view);
+/* Empty if the job has none, or if it is unknown. */
+struct bytes job_view_tenant(const struct job_view *view);
+/* When the job ended, by now_ms. 0: it has not, or no row has the time. An acknowledgement without a result writes no
+ * row for its job, and a skipped job may have ended long before anything noticed. */
+int64_t job_view_ended_at(const struct job_view *view);
 
 /* Whether a receive passes over the message instead of delivering it. `pending` is NULL for an untaken message. */
 bool job_is_skipped(const struct queue *queue, const struct queue_group *group, uint64_t number,

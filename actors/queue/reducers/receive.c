@@ -42,6 +42,7 @@ struct pick {
     uint64_t receive_name;
     struct follower_search followers;
     bool has_buried;
+    bool has_pending; /* among its entries */
     bool full;
     bool is_move; /* the limits of tenants do not apply */
     unsigned catch_up_steps, turn_looks;
@@ -349,6 +350,7 @@ static enum err take_ready(struct pick *pick, const struct candidate *candidate)
         return queue_group_expire(pick->queue, pick->group, number, pending.key_hash);
     }
     pick->alone = pick->full = suspect;
+    pick->has_pending = true;
     return add_entry(pick, taken_of(number, &pending, is_marked), lease_s, size);
 }
 
@@ -382,6 +384,7 @@ static enum err take_follower(struct pick *pick, uint64_t number)
     }
     TRY(queue_group_unpend(queue, pick->group, number, &pending));
     TRY(key_hold_join(queue, pick->group, pending.key_hash, number));
+    pick->has_pending = true;
     return add_entry(pick, taken_of(number, &pending, delivery_marks(&message)), message.lease_s, size);
 }
 
@@ -583,6 +586,7 @@ static enum err receive(struct queue *queue, const struct caller *caller, struct
     } else {
         queue_group_is_active(queue, pick.group);
         TRY(deliver(&pick, ask.consumer, out));
+        out->is_fresh = !pick.has_pending && queue->ctx->known >= CHECKPOINT_SINCE;
     }
     out->has_buried = pick.has_buried && (ask.options & RECEIVE_REPORTS_BURIALS) != 0;
     return OK;

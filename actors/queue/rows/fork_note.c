@@ -126,9 +126,6 @@ enum err fork_note_check(const struct job_note *note)
 
 enum err fork_notes_may_exist(struct rows *rows, uint64_t tid, uint32_t gid, bool *out)
 {
-    struct queue_group_state group;
-    struct bytes name;
-    enum err err = queue_group_find(rows, tid, gid, &group, &name);
-    *out = err == OK && group.has_forks != 0;
-    return err == ERR_NOT_FOUND ? OK : err;
+    bool has_notes;
+    return job_notes_may_exist(rows, tid, gid, &has_notes, out);
 }

@@ -21,6 +21,7 @@ const struct field job_note_fields[] = {
     {FIELD_AT(TYPE_BYTES, 30, job_note, fork, 0), .since = FORK_SINCE},
     {FIELD_AT(TYPE_BYTES, 31, job_note, parent, 0), .since = FORK_SINCE},
     {FIELD_AT(TYPE_INT, 32, job_note, slot, 0), .max = LIMIT_FORK_CHILDREN - 1, .since = FORK_SINCE},
+    {FIELD_AT(TYPE_BOOL, 40, job_note, is_progress_stale, 0), .since = CHECKPOINT_SINCE},
     FIELDS_END};
 
 void job_note_set_failure(struct job_note *note, const struct dead *dead, struct bytes last_error)
@@ -55,6 +56,16 @@ enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t n
     }
     out->row_bytes = row.len;
     return field_unpack(job_note_fields, row, out);
+}
+
+enum err job_notes_may_exist(struct rows *rows, uint64_t tid, uint32_t gid, bool *out_any, bool *out_forks)
+{
+    struct queue_group_state group;
+    struct bytes name;
+    enum err err = queue_group_find(rows, tid, gid, &group, &name);
+    *out_any = err == OK && group.note_bytes > 0;
+    *out_forks = err == OK && group.has_forks != 0;
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 static bool is_of_fork(const struct job_note *note)
@@ -103,6 +114,9 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
     }
     if (change.progress.len > 0) {
         JOB_NOTE_SET(&note, progress, change.progress);
+        if (note.is_progress_stale) {
+            JOB_NOTE_SET(&note, is_progress_stale, false);
+        }
     } else if (change.result.len > 0) {
         JOB_NOTE_SET(&note, result, change.result);
     } else if (change.retained_until != 0) {

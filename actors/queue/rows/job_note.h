@@ -23,12 +23,21 @@ struct job_note {
     /* Since FORK_SINCE (fork_note.h). */
     struct bytes fork, parent; /* a packed struct fork_state, and a packed struct fork_link */
     int64_t slot;              /* of a child: its position in the fork */
+    bool is_progress_stale;    /* an earlier step of the job has reported it. Since CHECKPOINT_SINCE */
     size_t row_bytes;          /* not stored: the size of the row that job_note_find has read */
 };
 extern const struct field job_note_fields[];
 #define JOB_NOTE_SET(note, member, value) FIELD_SET(job_note_fields, note, struct job_note, member, value)
 /* Sets what is not zero or empty. */
 void job_note_set_failure(struct job_note *note, const struct dead *dead, struct bytes last_error);
+
+/* The progress from which the job's next delivery resumes; empty: none. */
+static inline struct bytes job_note_checkpoint(const struct job_note *note)
+{
+    return note->is_progress_stale ? BYTES_NONE : note->progress;
+}
+/* Whether the group has any note, and whether one may be that of a parent or a child. */
+enum err job_notes_may_exist(struct rows *rows, uint64_t tid, uint32_t gid, bool *out_any, bool *out_forks) MUST_USE;
 
 /* The values point into the row. Without a row, all is zero. */
 enum err job_note_find(struct rows *rows, uint64_t tid, uint32_t gid, uint64_t number, struct job_note *out) MUST_USE;

@@ -505,6 +505,10 @@ static void add_page(struct buf *out, const char *item)
         out, "position",
         BYTES_LIT(
             "{\"type\":\"string\",\"description\":\"For messages: subscribe from this cursor to miss no event\"}"));
+    if (strcmp(item, "Message") == 0) {
+        json_out_raw(out, "hint",
+                     BYTES_LIT("{\"type\":\"string\",\"description\":\"Why a `unique_id` may have found nothing\"}"));
+    }
     buf_add_char(out, '}');
     json_out_raw(out, "required", BYTES_LIT("[\"items\",\"next_cursor\"]"));
     buf_add_char(out, '}');

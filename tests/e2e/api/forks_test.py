@@ -5,6 +5,7 @@ for a child that has failed (800, 1333, 3362) or was removed (1752), or although
 """
 import contextlib
 import json
+from unittest.mock import ANY
 
 import pytest
 
@@ -452,7 +453,7 @@ def test_a_lost_result_is_in_the_state_and_in_the_record(ada, retain_acked):
     ack = {"receipt": (job := topic.begin())["receipt"], "result_lost": "too_large"}
     expect(ada.post(topic.group + "/ack", {"acks": [ack | {"result": 1}]}), 422)
     ok(ada.post(topic.group + "/ack", {"acks": [ack]}))
-    assert topic.state(job) == {"id": job["id"], "state": "done", "result_lost": "too_large"}
+    assert topic.state(job) == {"id": job["id"], "state": "done", "result_lost": "too_large", "ended_at": ANY}
 
 
 @pytest.mark.parametrize("fields", [{}, {"key": "k", "tenant": "acme"}], ids=str)

@@ -1,6 +1,7 @@
 """All views of a job agree, and its end is known after its message is erased."""
 import contextlib
 import json
+from unittest.mock import ANY
 
 import harness
 import pytest
@@ -113,7 +114,8 @@ def test_a_waiting_caller_gets_the_success_of_a_job_that_is_erased(node, ada, ca
             topic.publish("other")
             topic.finish(1)
         succeed(topic, held, **fields)
-        assert response().json == {"id": job, "state": "done", "finished": True, **fields}
+        assert response().json == {"id": job, "state": "done", "finished": True, **fields} | (
+            {"ended_at": ANY} if fields else {})
     assert end(topic, job + "?wait_ms=1") == 404 and "result_bytes" not in topic.get()
 
 
@@ -249,7 +251,7 @@ def test_a_cancellation_in_time_wakes_the_caller_and_can_be_repeated(node, ada, 
     job, = topic.publish("job", **fields)
     with waiting(node, ada, topic, job) as response:
         assert cancel(topic, job) == (True, state, {})
-        assert response().json == {"id": job, "state": "cancelled", "finished": True}
+        assert response().json == {"id": job, "state": "cancelled", "finished": True, "ended_at": ANY}
     assert (topic.receive(), cancel(topic, job)) == ([], (True, "cancelled", {"g": "cancelled"}))
     expect(ada.post(f"{topic.path}/messages/{job}0/cancel"), 404)
 
@@ -260,7 +262,7 @@ def test_a_cancellation_shows_in_a_group_whose_workers_have_not_started(node, ad
     job, = topic.publish("job")
     with waiting(node, ada, topic, job) as response:
         assert cancel(topic, job) == (True, "ready", {"h": "ready"})
-        assert response().json == {"id": job, "state": "cancelled", "finished": True}
+        assert response().json == {"id": job, "state": "cancelled", "finished": True, "ended_at": ANY}
     call(topic, "POST", "/groups/h/seek", {"to": "start"})
     assert cancel(topic, job) == (True, "cancelled", {"h": "cancelled"})
 

@@ -5,6 +5,7 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
+from unittest.mock import ANY
 
 import harness
 import pytest
@@ -132,7 +133,8 @@ def test_a_job_shows_each_state_with_progress_and_result(node, ada):
     assert refused["errors"][0]["pointer"] == "/acks/0/result"
     for result in ([2**64 - 1], "a repeat changes nothing"):
         assert expect(ada.post(ack, {"acks": [{"receipt": message["receipt"], "result": result}]}), 200)
-        assert topic.get(path) == {"id": job, "state": "done", "progress": {"percent": 40}, "result": [2**64 - 1]}
+        assert topic.get(path) == {"id": job, "state": "done", "progress": {"percent": 40}, "result": [2**64 - 1],
+                                   "ended_at": ANY}
     assert topic.settle("extend", message, progress="too late") == "gone"
     put_group(topic, "late", start="end")
     assert (state(topic, job, "late"), state(topic, job, "other")) == ("skipped", "ready")

@@ -255,6 +255,30 @@ class OneNode(Work):
         self.send(page, ".find-job form", job=parent["id"])
         self.shows(page, ".find-job .state, .find-job .fork small", ["waiting for its children", *progress])
 
+    def test_a_job_is_found_and_cancelled_by_its_name_and_a_tenant_is_redriven(self):
+        self.expect_errors("status of 404 .*/webhook")
+        page, api = self.enter(self.node, "support")
+        topic = ForkTopic(api(), "invoices")
+        for tenant in "acme", "other":
+            topic.settle("fail", topic.begin(tenant=tenant))
+        topic.add("reminder", unique_id="invoice 7", tenant="acme")
+        topic.add("next", tenant="acme")
+        self.go(page, "me/topics/invoices/g", ".find-job")
+        self.send(page, ".find-job form", unique_id="invoice 7")
+        page.sees("No job has this unique_id")
+        self.send(page, ".find-job form", tenant="acme")
+        self.shows(page, ".find-job .state", ["ready"])
+        page.click(".cancel-job")
+        page.click("dialog .danger")
+        self.shows(page, ".find-job .state", ["cancelled"])
+        page.wait("document.querySelector('.tenants tbody button') !== null")
+        page.click(".tenants tbody button")
+        page.wait("document.querySelector('.tenant .page-tabs') !== null")
+        self.tab(page, "jobs-dead")
+        page.click(".redrive-tenant")
+        page.sees("1 message redriven")
+        self.assertEqual([job["tenant"] for job in topic.get("/groups/g/dead-letters")["items"]], ["other"])
+
     def test_a_dead_parent_leads_to_its_dead_children_and_redrives_only_them(self):
         self.expect_errors("status of 404 .*/webhook")
         page, api = self.enter(self.node, "repairer")

@@ -404,3 +404,38 @@ def test_a_client_remembers_that_its_keys_are_used_up_but_publishes_with_one(app
         """)
     assert ["Idempotency-Key" in seen.headers for seen in server.seen] == [True, False, False, True, False, True]
     assert uuid.UUID(server.seen[0].headers["Idempotency-Key"]).version == 7
+
+
+def test_a_job_is_found_and_cancelled_by_its_name(app, node, mock, language):
+    """The mock ignores the filter, as a node of 0.8.0 does."""
+    owner, old = node.signup("namer-" + language), mock(lambda seen: Reply(body={"items": [{"id": "1-1"}]}))
+    key = ok(owner.post("/v1/api-keys", {"name": "k"}))["key"]
+    ok(owner.put("/v1/topics/named-" + language, {}))
+    job, *shown = app.run(language, [url(node)], """
+        const b = new Belfry({ nodes, key }), topic = process.env.TOPIC, tenant = "acme";
+        const refusal = call => call.then(show, error => show(error.code, error.message.includes("give that tenant")));
+        show(await b.publish(topic, "remind", { unique_id: "invoice 7", tenant, delay_ms: 600000 }));
+        const { id, body } = await b.findJob(topic, "invoice 7", { tenant });
+        show(id, body);
+        await refusal(b.cancelJobByName(topic, "invoice 7"));
+        const outcome = await b.cancelJobByName(topic, "invoice 7", { tenant, deadlineMs: 60000 });
+        show(outcome.id, outcome.cancelled, outcome.state);
+        await refusal(b.cancelJobByName(topic, "invoice 7", { tenant }));
+        await refusal(new Belfry({ nodes: process.env.OLD, key }).cancelJobByName(topic, "invoice 7"));
+    """, """
+        b, topic = Belfry(nodes, key=key), os.environ["TOPIC"]
+        def refusal(client, **scope):
+            try: show(client.cancel_job_by_name(topic, "invoice 7", **scope))
+            except BelfryError as error: show(error.code, "give that tenant" in str(error))
+        show(b.publish(topic, "remind", unique_id="invoice 7", tenant="acme", delay_ms=600000))
+        message = b.find_job(topic, "invoice 7", tenant="acme")
+        show(message["id"], message["body"])
+        refusal(b)
+        outcome = b.cancel_job_by_name(topic, "invoice 7", tenant="acme")
+        show(outcome["id"], outcome["cancelled"], outcome["state"])
+        refusal(b, tenant="acme")
+        refusal(Belfry(os.environ["OLD"], key=key))
+    """, key, TOPIC="named-" + language, OLD=old.url)
+    assert shown == [[*job, "remind"], ["not_found", True], [*job, True, "delayed"], ["not_found", False],
+                     ["upgrading", False]]
+    assert [seen.method for seen in old.seen] == ["GET"]

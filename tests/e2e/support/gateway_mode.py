@@ -22,7 +22,7 @@ SUITES = """
     job_accounting job_ends jobs job_successors queue_bodies queue_options sqs_model queue_traps receive_ack
     reminders remindme ringing scripts search second_factor sign_in smtp spaces standard_webhooks stream_backlog
     console_keys console_notifications openapi_texts push push_attention schedules group_views
-    group_scripts incoming_webhooks link_previews lists out_of_bounds paused_webhooks
+    group_scripts incoming_webhooks link_previews lists out_of_bounds paused_webhooks job_names job_checkpoints
     queue_tenants tenant_control reminder_notices reminder_slips
     address_proof address_spellings credentials first_sign_in session_lifetimes sign_in_code
     tasks tenants text_files user_content verified_email viewers views waits webhooks ws""".split()

@@ -30,7 +30,7 @@ YEAR_S = 365 * 24 * 3600
 # The queue stores these in the cluster's time, which stands still while no node runs, and shows them as dates. So they
 # move by the downtime, and an age grows. Every other recorded member must come back as it was.
 RENAMED = {"rights": "permissions"}  # members of responses before 0.9.0
-QUEUE_TIMES = re.compile(r"/v1/topics/[\w-]+/(groups.*\.(created_at|active_at|oldest_at|died_at|paused_until)"
+QUEUE_TIMES = re.compile(r"/v1/topics/[\w-]+/(groups.*\.(created_at|active_at|oldest_at|died_at|ended_at|paused_until)"
                          r"|messages .*\.expires_at)")
 QUEUE_AGE = ".oldest_age_ms"
 WEEK_MS = 7 * 86_400_000

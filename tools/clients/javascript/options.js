@@ -7,6 +7,7 @@ export const OPTIONS = {
   call: LIMITS,
   reply: ["once", ...LIMITS],
   waitForJob: ["waitMs", "own", ...LIMITS],
+  name: ["tenant", "key", ...LIMITS],
   stream: ["cursor", "channels", "onCursor", "idleMs", "signal"],
   worker: ["concurrency", "visibilityMs", "backoffMs", "backoffMaxMs", "jobTimeoutMs", "keepResults", "name",
     "start", "onError"],

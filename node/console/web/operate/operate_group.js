@@ -2,9 +2,10 @@
 import { html, useState } from "../preact.js"
 import { past } from "../ui/dates.js"
 import { deleteGroup, purgeGroup } from "./operate_erase.js"
+import { FindJob } from "./operate_find_job.js"
 import { GroupCharts } from "./operate_group_charts.js"
 import { DeadLetters, Messages } from "./operate_job_lists.js"
-import { Consumers, FindJob, GroupSettings, LOOK_MS, PauseButton } from "./operate_jobs.js"
+import { Consumers, GroupSettings, LOOK_MS, PauseButton } from "./operate_jobs.js"
 import { Figure, Outdated, count, pathOf, useFresh } from "./operate_parts.js"
 import { Reasons } from "./operate_reasons.js"
 import { STATES, Tiles, hasJobs, titleOf } from "./operate_states.js"
@@ -69,6 +70,6 @@ export function Group({ topic, name, gone }) {
       <div class="aside">
         ${group.tenants > 0 && html`<${Tenants} path=${path} total=${group.tenants} choose=${choose} />`}
         ${consumers && html`<${Consumers} page=${consumers} />${moreConsumers}`}
-        <${FindJob} path=${path} />
+        <${FindJob} topic=${topic} group=${name} changed=${again} />
         ${consumers && html`<${TakeJob} path=${path} changed=${again} />`}</div></div>`
 }

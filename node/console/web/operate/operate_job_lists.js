@@ -82,8 +82,8 @@ function DeadLetter({ path, message, children }) {
     ${children}</span><//>`
 }
 
-export function DeadLetters({ topic, group, total, filter, again }) {
-  const path = pathOf(topic, group), list = path + "/dead-letters"
+export function DeadLetters({ topic, group, total, tenant, again }) {
+  const path = pathOf(topic, group), list = path + "/dead-letters", [redrives, setRedrives] = useState(0)
   const redrive = (body, remove) => call("POST", list + "/redrive", body).then(({ count: n }) => {
     remove?.()
     again()
@@ -97,7 +97,12 @@ export function DeadLetters({ topic, group, total, filter, again }) {
       ${say("redrive")}</button>
     <button type="button" class="quiet drop" onClick=${() => drop(message.id, remove)}>${say("eraseOne")}</button>
   <//>`
-  if (filter) return html`<${List} path=${`${list}?${filter}`} version=${total} row=${row} />`
+  if (tenant) {
+    const redriveTenant = () => redrive({ tenant }, () => setRedrives(redrives + 1))
+    return html`<p class="buttons"><button type="button" class="redrive-tenant" onClick=${redriveTenant}>
+        ${say("redriveAll")}</button></p>
+      <${List} key=${redrives} path=${`${list}?tenant=${encodeURIComponent(tenant)}`} row=${row} />`
+  }
   return total === 0 ? html`<p class="hint">${say("noJobsHere")}</p>` : html`<p class="buttons">
       <button type="button" onClick=${() => redrive({ max: Math.min(total, REDRIVE_MAX) })}>
         ${say("redriveAll")}</button>

@@ -4,7 +4,7 @@ import { call } from "../net/api.js"
 import { inFull, past } from "../ui/dates.js"
 import { DeadChildren } from "./operate_children.js"
 import { FormButtons, changeOnly, createOnly } from "./operate_create.js"
-import { ForkSummary, Format, asText, getExact } from "./operate_message.js"
+import { ForkSummary, Format, asText } from "./operate_message.js"
 import { Table, count } from "./operate_parts.js"
 import { headsOf } from "./operate_states.js"
 import { Name, Refusal } from "./operate_topic.js"
@@ -100,6 +100,8 @@ const stateOf = ({ state, children }) =>
 export const JobState = ({ job }) => html`<ul class="bodies job-state">
   <li><p><b class="code">${job.id}</b> <span class="state">${stateOf(job)}</span>
     ${job.attempts > 0 && html`<small>${say("attemptCount", { n: job.attempts })}</small>`}
+    ${job.ended_at && html`<small>${say("endedAt", { when: inFull(new Date(job.ended_at)) })}</small>`}
+    ${job.tenant && html`<small>${say("tenant")} <bdi>${job.tenant}</bdi></small>`}
     ${job.deliver_at && html`<small>${say("dueAt", { when: inFull(new Date(job.deliver_at)) })}</small>`}</p>
     <${ForkSummary} job=${job} />
     ${job.result_lost && html`<p class="late">${say("resultLost", { cause: job.result_lost })}</p>`}
@@ -107,15 +109,3 @@ export const JobState = ({ job }) => html`<ul class="bodies job-state">
   ${job.dead_children && html`<${DeadChildren} job=${job} />`}
   <${Detail} name="jobProgress" value=${job.progress} /><${Detail} name="jobResult" value=${job.result} />
   <${Detail} name="jobError" value=${job.last_error} /></ul>`
-
-export function FindJob({ path }) {
-  const [job, setJob] = useState(null)
-  const [busy, problem, submit] = useSubmit(async ({ job: id }) => {
-    setJob(null)
-    setJob(await getExact(`${path}/jobs/${encodeURIComponent(id.trim())}`))
-  })
-  return html`<section class="find-job"><h2>${say("findJob")}</h2><form onSubmit=${submit}>
-    <${Name} name="job" label=${say("messageId")} required pattern=" *[0-9]+-[0-9]+ *" />
-    <${Refusal} problem=${problem} /><button class="second" disabled=${busy}>${say("showJob")}</button></form>
-    ${job && html`<${JobState} job=${job} />`}</section>`
-}

@@ -37,7 +37,7 @@ function Limits({ path, settings, again }) {
 }
 
 /** counts: undefined while they are unknown. */
-function jobTabs({ topic, group, filter, again }, counts) {
+function jobTabs({ topic, group, tenant, filter, again }, counts) {
   const shared = { topic, again, version: `${counts?.depth} ${counts?.in_flight} ${counts?.waiting}` }
   const ofState = name => ({ name, title: titleOf(name), total: counts?.[STATES[name]],
     show: () => html`<${Messages} ...${shared} group=${group} list=${`/jobs?state=${name}&${filter}`} />` })
@@ -46,7 +46,7 @@ function jobTabs({ topic, group, filter, again }, counts) {
     { name: "delayed", title: say("delayedJobs"),
       show: () => html`<${Messages} ...${shared} list=${"/delayed-messages?" + filter} />` },
     { name: "dead", title: titleOf("dead"),
-      show: () => html`<${DeadLetters} topic=${topic} group=${group} filter=${filter} again=${again} />` },
+      show: () => html`<${DeadLetters} topic=${topic} group=${group} tenant=${tenant} again=${again} />` },
     ofState("done"),
   ].map(tab => ({ ...tab, name: "jobs-" + tab.name }))
 }
@@ -68,7 +68,8 @@ export function Tenant({ topic, group, tenant, changed, close }) {
     ${problem && html`<p class="error" role="alert">${explain(problem)}</p>`}
     ${hold && html`<p class="late" role="status">${say("held_" + hold)}</p>`}
     <div class="beside">
-      <${Tabs} key=${purges} label=${say("jobsByState")} tabs=${jobTabs({ topic, group, filter, again }, counts)} />
+      <${Tabs} key=${purges} label=${say("jobsByState")}
+        tabs=${jobTabs({ topic, group, tenant, filter, again }, counts)} />
       <div class="aside">${own && html`<${Limits} path=${settingsPath} settings=${settings} again=${again} />`}
         <p class="buttons removal">
           <button type="button" class="second bad" onClick=${purge}>${say("purgeTenant")}</button></p>

@@ -5,7 +5,8 @@ import ssl
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from typing import Any, Literal
 
-from belfry_client.api import AsyncApi, AsyncLists, ChannelMessage, Delivery, JobState, Session
+from belfry_client import names
+from belfry_client.api import AsyncApi, AsyncLists, ChannelMessage, Delivery, JobState, Message, Session
 from belfry_client.async_runtime import AsyncRuntime
 from belfry_client.async_worker import AsyncWorker
 from belfry_client.calls import Caller, next_page
@@ -102,6 +103,14 @@ class AsyncBelfry:
                            own: bool = False) -> JobState:
         get_job = self.api.get_own_job if own else self.api.get_job
         return await self._caller.wait_for_job(get_job, (topic, group, id), wait)
+
+    async def find_job(self, topic: str, unique_id: str, *, tenant: str | None = None,
+                       key: str | None = None) -> Message:
+        return await names.find_job(self._transport.runtime, self.send, topic, unique_id, tenant, key)
+
+    async def cancel_job_by_name(self, topic: str, unique_id: str, *, tenant: str | None = None,
+                                 key: str | None = None) -> names.NamedCancellation:
+        return await names.cancel_job(self._transport.runtime, self.send, topic, unique_id, tenant, key)
 
     async def child_results(self, job: Delivery) -> list[Any]:
         return await read_child_results_async(self.api, job)

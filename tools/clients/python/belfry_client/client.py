@@ -5,7 +5,8 @@ import ssl
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from typing import Any, Literal
 
-from belfry_client.api import Api, ChannelMessage, Delivery, JobState, Lists, Session
+from belfry_client import names
+from belfry_client.api import Api, ChannelMessage, Delivery, JobState, Lists, Message, Session
 from belfry_client.blocking_runtime import BlockingRuntime
 from belfry_client.calls import Caller, next_page
 from belfry_client.chat import MessageFilter, Replies
@@ -125,6 +126,18 @@ class Belfry:
         """
         get_job = self.api.get_own_job if own else self.api.get_job
         return finish(self.__caller.wait_for_job(get_job, (topic, group, id), wait))
+
+    def find_job(self, topic: str, unique_id: str, *, tenant: str | None = None, key: str | None = None) -> Message:
+        """Returns the newest message with that `unique_id`. Give the `tenant` and `key` that it was published with.
+
+        Raises BelfryError with 404, and the likely causes, if there is none.
+        """
+        return finish(names.find_job(self._transport.runtime, self.send, topic, unique_id, tenant, key))
+
+    def cancel_job_by_name(self, topic: str, unique_id: str, *, tenant: str | None = None,
+                           key: str | None = None) -> names.NamedCancellation:
+        """Cancels the job that `find_job` finds. `cancelled` is false if it has finished."""
+        return finish(names.cancel_job(self._transport.runtime, self.send, topic, unique_id, tenant, key))
 
     def child_results(self, job: Delivery) -> list[Any]:
         """Reads the results of a job's `children`, in their order: None for one that is not done.

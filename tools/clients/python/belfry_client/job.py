@@ -108,7 +108,10 @@ class RunningJob:
         return self._held.cancellation if self.cancelled.is_set() else None
 
     def report_progress(self, value: object) -> None:
-        """Stores a JSON value of up to 1 KiB, in the background. `api.get_job` shows it."""
+        """Stores a JSON value of up to 1 KiB, in the background. `api.get_job` shows it.
+
+        A later attempt gets it as the job's `progress`.
+        """
         self._on_progress(self._held, bodies.decode(bodies.encode(value), exact=False))  # a copy
 
 
