@@ -70,6 +70,10 @@ struct cluster_join {
     int64_t met_ms;   /* since when the node reaches a member of a cluster; 0: it reaches none */
     int64_t unled_ms; /* when the node last met a cluster without a leader */
     uint32_t said;    /* digest of the last log line about missing nodes */
+    struct {
+        int64_t met_ms; /* 0: never */
+        char address[LINK_ADDRESS_BYTES], reason[LINK_REASON_BYTES];
+    } too_old; /* the last member of a cluster that is older than the window */
     bool done;
     enum err err;
     char *why;
@@ -101,10 +105,16 @@ static void belong(struct cluster_join *join, const struct identity *identity)
     end(join, err);
 }
 
+static bool hears_too_old_cluster(const struct cluster_join *join, int64_t now_ms)
+{
+    return join->too_old.met_ms != 0 && now_ms - join->too_old.met_ms < UNLED_MS;
+}
+
 /* Whether no existing cluster is within earshot. Each founder checks this, since a member may call only one of them. */
 static bool may_found(const struct cluster_join *join, int64_t now_ms)
 {
     return now_ms >= join->listens_until_ms && join->met_ms == 0 && callers_were_asked(&join->callers) &&
+           !hears_too_old_cluster(join, now_ms) &&
            (join->config->found || callers_find_with_data(&join->callers) == NULL);
 }
 
@@ -231,13 +241,26 @@ static void on_message(void *ctx, const struct link_hello *from, uint8_t type, s
     }
 }
 
+/* The node cannot join such a cluster, but must not found a second one beside it. */
+static enum err check_release(struct cluster_join *join, const struct link_hello *peer, bool dialed, char *why)
+{
+    enum err err = welcome_check_release(peer, why);
+    bool is_abandoned = join->config->found && !dialed && !peer->has_leader;
+    if (err != OK && !id_is_none(peer->cluster) && !peer->gave_way && !is_abandoned) {
+        join->too_old.met_ms = clock_boot_ms(join->worker->clock);
+        (void)snprintf(join->too_old.address, sizeof join->too_old.address, "%s", peer->address);
+        (void)snprintf(join->too_old.reason, sizeof join->too_old.reason, "%s", why);
+    }
+    return err;
+}
+
 /* Refuses a cluster without a leader: it may be the rest of a dead one. If it is about to have a leader, this node asks
  * again. The cluster to which this node has promised itself is accepted, because it has no leader before this node
  * takes part. */
 static enum err met(void *ctx, const struct link_hello *peer, bool dialed, char *why)
 {
     struct cluster_join *join = ctx;
-    TRY(welcome_check_release(peer, why));
+    TRY(check_release(join, peer, dialed, why));
     if (!dialed && !join->done && peer_net_find_any(&join->net, peer->address) == NULL) {
         callers_add(&join->callers, peer);
     }
@@ -458,7 +481,9 @@ static void say_why(void *ctx, struct buf *out)
         buf_add_str(out, join->unled_ms != 0 ? MISSING_DATA_HINT : "");
         return;
     }
-    if (caller != NULL) {
+    if (hears_too_old_cluster(join, clock_boot_ms(join->worker->clock))) {
+        buf_printf(out, "%s belongs to an existing cluster (%s)", join->too_old.address, join->too_old.reason);
+    } else if (caller != NULL) {
         buf_printf(out, "%s has called: asking it about its cluster", caller);
     } else if (find_twins(join, &a, &b)) {
         buf_printf(out, "%s and %s in --join are the same node: list each node once", a, b);

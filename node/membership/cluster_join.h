@@ -9,6 +9,8 @@
  * The data may be on nodes that --join does not name. So a node listens for two seconds before it founds or promises.
  * If a member of a cluster calls, it joins that cluster, or waits for its leader (node/membership/callers.h).
  *
+ * A cluster that is older than the window (actors/window.h) cannot be joined, but also prevents the founding.
+ *
  * A gateway is no founder. It tells the others so, and joins the cluster that they found.
  *
  * Otherwise the node waits, without limit, and says in its log and over HTTP for which nodes

@@ -73,10 +73,17 @@ static enum err check_run(struct node *node, const struct link_hello *peer, char
     return err;
 }
 
+/* Two clusters exchange only hellos, so precedence also holds across the window: a backup of any release can be
+ * restored, and the nodes that it replaces must still be fenced when they return. */
+static bool is_of_another_cluster(const struct node *node, const struct link_hello *peer)
+{
+    return peer->version != 0 && !id_is_none(peer->cluster) && !id_eq(peer->cluster, node->cluster_id);
+}
+
 static enum err met(struct node_worker *worker, const struct link_hello *peer, bool dialed, char *why)
 {
     struct node *node = worker->node;
-    TRY(welcome_check_release(peer, why));
+    TRY(is_of_another_cluster(node, peer) ? OK : welcome_check_release(peer, why));
     if (id_eq(peer->node, node->id)) {
         return met_own_id(worker, peer, dialed, why);
     }

@@ -11,11 +11,12 @@ import json
 import os
 import re
 import shutil
+import time
 from pathlib import Path
 
 import pytest
 
-from harness import Cluster, Node, wait
+from harness import Cluster, Node, settings, wait
 from harness import client as harness_client
 from harness.cli import belfry, operate, succeeds
 from harness.client import ok
@@ -272,3 +273,48 @@ def test_the_backup_of_a_held_older_cluster_serves_immediately(count, tmp_path):
             assert all("round0" in str(ok(user.get(path))) for path in site.rounds["round0"])
             assert node.metric("belfry_upgrade_pending") == 0
             assert not json.loads(operate(node, "nodes", "-o", "json"))["upgrade_held"]
+
+
+@pytest.mark.old_releases
+@pytest.mark.parametrize("was_lost", [True, False], ids=["replacement", "trial"])
+def test_an_older_cluster_and_its_restored_copy_do_not_both_serve(was_lost, tmp_path):
+    key = tmp_path / "key"
+    succeeds("secret", key)
+    with old_site(3) as site:
+        cluster, (restored, *others) = site.cluster, site.nodes
+        operate(restored, "backup", tmp_path / "backup", "--key-file", key)
+        for node in site.nodes if was_lost else [restored]:
+            node.kill()
+        shutil.rmtree(restored.data)
+        restored.binary = None
+        operate(restored, "restore", tmp_path / "backup", "--key-file", key)
+        restored.launch()
+        if was_lost:
+            cluster.wait_ready(0)
+            for node in others:
+                node.launch()
+        for node in others if was_lost else [restored]:
+            cluster.wait("it is fenced", lambda: "another cluster has precedence" in node.log_text())
+            assert node.probe("/readyz")[0] == 503
+        serving = 0 if was_lost else 1
+        cluster.wait_ready(serving)
+        site.write(serving)
+
+
+@pytest.mark.old_releases
+@pytest.mark.parametrize("is_named", [True, False], ids=["bootstrap", "called"])
+def test_an_empty_node_founds_no_cluster_beside_an_older_one(is_named):
+    with old_site(3) as site:
+        empty = site.nodes[0]
+        empty.kill()
+        shutil.rmtree(empty.data)
+        empty.binary = None
+        empty.prefix = ["env", "-u", settings.JOIN_IS_COMPLETE]  # so it listens for callers
+        offset = empty.launch(*(["--bootstrap"] if is_named else ["--join", empty.peer_listen]))
+        site.cluster.wait("it says why it waits", lambda: WAYS_OUT in empty.log_text(offset))
+        time.sleep(6)  # it would found a cluster after four seconds
+        assert "bootstrapping a new cluster" not in empty.log_text(offset)
+        site.write(1)
+        site.replace(0, release_binary(TOO_OLD))
+        site.cluster.wait_ready()
+        site.check()
