@@ -119,7 +119,8 @@ enum err log_filter_scan(struct rows *rows, struct id after, const struct channe
 
 struct scan_result {
     struct fieldset set;
-    struct id reached, newest;
+    struct id reached;
+    struct id newest; /* retired */
     bool has_more;
     struct bytes changes; /* three ids each: the change, the channel, the message */
 };
@@ -172,20 +173,13 @@ enum err probe_log_filter(const struct probe *probe, const struct hint *hint)
     struct channel_filter filter = {.len = hint->input.len};
     struct scan_result result = {0};
     struct change_batch batch;
-    struct id newest; /* for nodes before protocol 8, which also ask without a limit */
-    if (probe->result == NULL || filter.len == 0 || filter.len > sizeof filter.bits) {
+    if (probe->result == NULL || filter.len == 0 || filter.len > sizeof filter.bits || hint->limit <= 0) {
         return ERR_BAD_REQUEST;
     }
     memcpy(filter.bits, hint->input.ptr, filter.len);
-    TRY(message_log_newest(probe->rows, probe->partition, &newest));
     TRY(log_filter_scan(probe->rows, hint->from, &filter, LEADER_SCAN_ROWS, &batch));
-    if (hint->limit > 0) {
-        TRY(ship_messages(probe, (size_t)hint->limit, &batch)); /* these rows are counted */
-    } else {
-        probe->result->items = (unsigned)batch.len;
-    }
+    TRY(ship_messages(probe, (size_t)hint->limit, &batch)); /* these rows are counted */
     RESULT_SET(reached, batch.reached);
-    RESULT_SET(newest, newest);
     RESULT_SET(has_more, batch.has_more);
     RESULT_SET(changes, bytes_of(batch.changes, batch.len * sizeof(struct news)));
     field_pack(&probe->result->bytes, result_fields, &result);

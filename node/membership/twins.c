@@ -161,27 +161,15 @@ bool twins_is_contested(struct node *node)
 
 /* ---- refusals ---- */
 
-static bool leads_any(const struct node *node, uint64_t replica)
-{
-    for (unsigned p = 0; p < node->partitions_len; p++) {
-        if (replica != 0 && atomic_load(&node->partitions[p].leader_replica) == replica) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* An earlier release names neither its run nor its reason. */
 static bool believes(struct node_worker *worker, const struct peer_dial *dial, const struct run_refusal *refusal)
 {
     struct node *node = worker->node;
-    uint64_t replica = peer_dial_replica(dial);
     return twin_believes((struct twin_refusal){
         .is_alone = members_count(node->members) == 1 && members_is_in(node->members, node->replica),
         .is_established = runs_is_recorded(node->runs, worker->peers->hello.run) && partition_is_in_contact(node),
-        .is_named = replica == 0,
-        .is_from_member = refusal->run == 0 || runs_is_recorded(node->runs, refusal->run),
-        .is_for_lost_log = refusal->run == 0 ? leads_any(node, replica) : refusal->is_for_lost_log});
+        .is_named = peer_dial_replica(dial) == 0,
+        .is_from_member = runs_is_recorded(node->runs, refusal->run),
+        .is_for_lost_log = refusal->is_for_lost_log});
 }
 
 static void set_refuser(struct node *node, const struct peer_dial *dial)

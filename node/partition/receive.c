@@ -8,7 +8,6 @@
 #include "node/partition/group_timer.h"
 #include "node/partition/holding.h"
 #include "node/partition/moves.h"
-#include "node/peers/runs.h"
 
 struct received {
     struct worker_message message;
@@ -61,7 +60,7 @@ void partition_receive(struct node_worker *worker, const struct link_hello *from
         message.type == RAFT_GROUP_INSTALL) {
         return;
     }
-    message.election_ms = from->election_ms != 0 ? from->election_ms : RUNS_UNNAMED_ELECTION_MS;
+    message.election_ms = from->election_ms;
     struct partition *partition = &worker->node->partitions[number];
     if (partition->home == worker) {
         take_message(partition, &message);

@@ -15,7 +15,7 @@
 #define COPY_WORDS "another process has run as that node since: a copied data directory, or one set back"
 #define TWICE_WORDS "another process runs as that node just now"
 #define AHEAD_WORDS "this node's log does not have that node's last run yet"
-/* These follow COPY_WORDS, which earlier releases compare as a prefix. */
+/* These follow COPY_WORDS. */
 #define REFUSER_WORDS "; says run "
 #define LOST_LOG_WORDS ", which misses entries"
 
@@ -31,6 +31,9 @@ enum {
     RIVAL_TICKS = 10,  /* a run that is heard this often after a second one has appeared proves that one a copy */
     WAIT_TICKS = 10    /* how long a claim waits for a witness that does not answer */
 };
+
+/* The election timeout of a run whose file names none: the default of all releases. */
+enum { UNNAMED_ELECTION_MS = 200 };
 
 /* The run that this node believes, of a node whose newest run is not in the system partition yet. */
 struct claim {
@@ -616,7 +619,7 @@ static void pack(struct buf *text, const struct link_hello *own, bool records_ti
     for (unsigned i = 0; i < own->runs_before_len; i++) {
         buf_printf(text, "%016llx\n", (unsigned long long)own->runs_before[i]);
     }
-    if (records_timeout && own->election_ms != RUNS_UNNAMED_ELECTION_MS) {
+    if (records_timeout && own->election_ms != UNNAMED_ELECTION_MS) {
         buf_printf(text, "election-timeout-ms %u\n", own->election_ms);
     }
     buf_printf(text, "crc32c %08x\n", crc32c(0, text->ptr, text->len));
@@ -761,7 +764,7 @@ enum err runs_begin(struct node *node, struct link_hello *hello)
     struct runs *runs = node->runs;
     char path[PATH_MAX];
     struct buf text = {0};
-    unsigned previous_election_ms = RUNS_UNNAMED_ELECTION_MS;
+    unsigned previous_election_ms = UNNAMED_ELECTION_MS;
     TRY(learn_from_state(node));
     (void)snprintf(path, sizeof path, "%s/run", node->config.data);
     enum err err = disk_load(disk_posix(), path, FILE_MAX, &text);
@@ -806,18 +809,15 @@ bool runs_names_copy(const char *why)
 
 bool runs_read_refusal(const char *reason, struct run_refusal *out)
 {
-    static const char words[] = LINK_REFUSED COPY_WORDS; /* without LINK_REFUSED the words are our own, about a peer */
-    _Static_assert(sizeof words + sizeof REFUSER_WORDS LOST_LOG_WORDS + 16 <= LINK_REASON_BYTES, "a link cuts nothing");
-    *out = (struct run_refusal){0};
+    /* Without LINK_REFUSED the words are our own, about a peer. */
+    static const char words[] = LINK_REFUSED COPY_WORDS REFUSER_WORDS;
+    _Static_assert(sizeof words + sizeof LOST_LOG_WORDS + 16 <= LINK_REASON_BYTES, "a link cuts nothing");
     if (strncmp(reason, words, sizeof words - 1) != 0) {
         return false;
     }
-    const char *rest = reason + sizeof words - 1;
-    if (strncmp(rest, REFUSER_WORDS, sizeof REFUSER_WORDS - 1) == 0) {
-        char *end;
-        out->run = strtoull(rest + sizeof REFUSER_WORDS - 1, &end, 16);
-        out->is_for_lost_log = strcmp(end, LOST_LOG_WORDS) == 0;
-    }
+    char *end;
+    out->run = strtoull(reason + sizeof words - 1, &end, 16);
+    out->is_for_lost_log = strcmp(end, LOST_LOG_WORDS) == 0;
     return true;
 }
 

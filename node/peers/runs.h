@@ -25,9 +25,6 @@
 #include "cluster/link.h"
 #include "node/core/node.h"
 
-/* The election timeout of a run that names none, in its hello or in its file: the default of all releases. */
-enum { RUNS_UNNAMED_ELECTION_MS = 200 };
-
 struct run_in; /* actors/system/system.h */
 struct runs;
 struct runs *runs_new(void);
@@ -129,7 +126,7 @@ bool runs_tend(struct node *node, struct rows *rows, const struct runs_view *vie
 
 /* A refusal of a process as a copy. */
 struct run_refusal {
-    uint64_t run;         /* of the refuser; 0: its release does not tell */
+    uint64_t run;         /* of the refuser */
     bool is_for_lost_log; /* see runs_forgot */
 };
 /* Whether a `why` of runs_meet calls the peer a copy, and so is final. */
