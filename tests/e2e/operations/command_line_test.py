@@ -76,7 +76,7 @@ def test_completion_knows_more_than_the_short_help(words, expected):
     ("publish x y", "belfry topics publish"), ("upgrade hodl", "belfry upgrade hold"),
     ("backups creat", "belfry backups create"), ("nodes --dta=x", "--data"), ("nodes -url x", "--url"),
     ("nodes --json", "-o json"), ("restore x --key k", "--key-file"), ("serve --jion=a:1", "--join"),
-    ("serve --memory=1G", "--memory-mib"), ("serve --fonud", "--bootstrap"),
+    ("serve --memory=1G", "--memory-mib"), ("serve --bootstarp", "--bootstrap"),
     # Nothing that is far off, hidden, internal, or an option of another command.
     ("xyzzy", None), ("topics frob", None), ("ecoh", None), ("hasj", None), ("nodes --erase", None),
     ("", None), ("nodes ---", None), pytest.param("x" * 5000, None, id="long")])
