@@ -111,10 +111,21 @@ static struct enhanced_code code_of(const struct smtp_reply *reply)
     return *end == '.' ? (struct enhanced_code){subject, strtoul(end + 1, NULL, 10)} : (struct enhanced_code){0};
 }
 
+/* Two codes may also mean the sender: 5.1.0 is about any address, and with 5.2.2 Microsoft 365 reports that the
+ * submitting account's own mailbox is full. */
+static bool names_sender(const struct smtp_reply *reply, struct enhanced_code code)
+{
+    return (code.subject == SUBJECT_ADDRESS && code.detail == 0 && strcasestr(reply->text, "sender") != NULL) ||
+           (code.subject == SUBJECT_MAILBOX && strstr(reply->text, "STOREDRV.Submission") != NULL);
+}
+
 /* Only registered codes count. Providers use further ones for the account's limits, such as 5.1.90 and 5.2.252. */
 bool smtp_reply_blames_email(const struct smtp_reply *reply)
 {
     const struct enhanced_code code = code_of(reply);
+    if (names_sender(reply, code)) {
+        return false;
+    }
     switch (code.subject) {
     case SUBJECT_ADDRESS: return code.detail <= 10 && code.detail != 7 && code.detail != 8; /* those are the sender's */
     case SUBJECT_MAILBOX: return code.detail >= 1 && code.detail <= 3;

@@ -106,7 +106,7 @@ static void on_done(struct job *job)
         post->waits = false;
         post->end = mail->end;
         post->status = mail->reply.status;
-        post->is_blamed = smtp_reply_blames_email(&mail->reply);
+        post->is_blamed = mail->end != MAIL_DOWN && smtp_reply_blames_email(&mail->reply);
         memcpy(post->why, mail->why, sizeof post->why);
         call_release(mailing->call, mailing_abandon);
         mail_step(mailing);

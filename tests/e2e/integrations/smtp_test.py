@@ -142,6 +142,20 @@ def test_the_operator_is_told_of_failures_but_not_of_one_mistyped_address(server
         assert node.metric("belfry_mails_waiting_seconds") == 0
 
 
+@pytest.mark.parametrize("step, reply", [
+    ("RCPT", "550 5.1.0 <bell@belfry.example>: Sender address rejected: User unknown in virtual mailbox table"),
+    ("MAIL", "550 5.1.1 no such user"),
+])
+def test_a_refused_sender_shows_as_a_wait_whatever_its_code(server, step, reply):
+    with running(server) as node:
+        site = Site(server, node)
+        site.delivered("root@example.org")
+        server.script = {step: reply}
+        site.expect(site.signup("ada"), "waiting", ANSWERED + reply)
+        advance(node, minutes=16)
+        wait("the wait shows", lambda: node.metric("belfry_mails_waiting_seconds") > 900)
+
+
 @pytest.mark.parametrize("name, step, reply", [
     ("helo", "RCPT", "504 5.5.2 <node1>: Helo command rejected: need fully-qualified hostname"),
     ("anonym", "RCPT", "530 5.7.0 Authentication required"),
@@ -151,6 +165,8 @@ def test_the_operator_is_told_of_failures_but_not_of_one_mistyped_address(server
     ("sendas", "END", "554 5.2.252 SendAsDenied"),
     ("unverified", "END", "554 Message rejected: Email address is not verified"),
     ("quota", "END", "552 Your quota is used up"),
+    ("unlisted", "RCPT", "550 5.1.0 <bell@belfry.example> sender rejected"),
+    ("ownbox", "END", "554 5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException"),
 ])
 def test_an_email_outlasts_a_refusal_of_the_client(site, name, step, reply):
     site.server.script = {step: reply}
