@@ -187,6 +187,7 @@ enum {
     ENABLED_HEIR_SINCE = 9,     /* a disabled heir passes a community on */
     EMAIL_KEY_SINCE = 9,        /* actors/auth/email_key.h */
     RECOVERY_RULES_SINCE = 9,   /* claims keep a verification link from setting a password; a sign-up is recorded */
+    INVITED_SINCE = 9,          /* a new account can be invited, have claims, or only want its address */
     CLAIMS_ETAG_SINCE = 9,      /* a change of an account's claims obeys If-Match */
 };
 

@@ -59,6 +59,7 @@ const struct field account_fields[] = {
     {FIELD_AT(TYPE_INT, 44, account, use, FIELD_HIDDEN), .max = ACCOUNT_KEPT_OUT, .since = ACCOUNT_USE_SINCE},
     {FIELD_AT(TYPE_BYTES, 45, account, address_key, FIELD_HIDDEN), .since = EMAIL_KEY_SINCE},
     {FIELD_AT(TYPE_BOOL, 46, account, is_signup, FIELD_HIDDEN), .since = RECOVERY_RULES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 47, account, invited, 0), .since = INVITED_SINCE},
     FIELDS_NAMED("Account")};
 
 const struct field profile_fields[] = {FIELD_ID(1, account, id, FIELD_REQUIRED),
@@ -110,6 +111,9 @@ const struct field auth_create_fields[] = {
     {FIELD_AT(TYPE_BOOL, 22, auth_create, bot, 0), .since = 2},
     {FIELD_AT(TYPE_INT, 23, auth_create, use, 0), .max = ACCOUNT_KEPT_OUT, .since = ACCOUNT_USE_SINCE},
     {FIELD_AT(TYPE_BYTES, 24, auth_create, address_key, FIELD_HIDDEN), .since = EMAIL_KEY_SINCE},
+    {FIELD_AT(TYPE_STRING, 25, auth_create, claims, FIELD_TEXT), .sub = field_any, .since = INVITED_SINCE},
+    {FIELD_AT(TYPE_BOOL, 26, auth_create, invited, 0), .since = INVITED_SINCE},
+    {FIELD_AT(TYPE_STRING, 27, auth_create, wanted, 0), .since = INVITED_SINCE},
     FIELDS_END};
 const struct field auth_created_fields[] = {
     FIELD_ID(1, auth_created, session, 0),
@@ -204,6 +208,8 @@ static void copy_given(struct account *account, const struct auth_create *in)
     COPY_GIVEN(account, in, bot);
     COPY_GIVEN(account, in, use);
     COPY_GIVEN(account, in, address_key);
+    COPY_GIVEN(account, in, claims);
+    COPY_GIVEN(account, in, invited);
 }
 
 /* The names that live in the account's own partition. */
@@ -259,6 +265,9 @@ enum err account_create(struct command_context *ctx, const void *raw, struct rep
     }
     if (err == OK && in->identity.len > 0) {
         err = identity_add_packed(ctx, id, in->identity);
+    }
+    if (err == OK && in->wanted.len > 0) {
+        err = email_create_wanted(ctx, id, in->wanted);
     }
     if (err == OK && in->verifies) {
         err = mail_put(ctx, id, MAIL_ADDRESS, (struct id){{0}});
@@ -366,9 +375,15 @@ enum err account_set_password(struct command_context *ctx, const void *raw, stru
     TRY(account_notify(ctx, &account,
                        in->revokes_all ? MAIL_ACCOUNT_RECOVERED : credentials[CREDENTIAL_PASSWORD].notice));
     FIELD_SET(account_fields, &account, struct account, password, in->password);
+    bool was_invited = account.invited;
+    if (was_invited) { /* an administrator's link has replaced the invitation */
+        account_end_invitation(&account);
+    }
     enum err err = store(ctx, &account, &packed);
     buf_free(&packed);
-    return err == OK && in->link.len > 0 ? imported_link_used(ctx, &account) : err;
+    TRY(err);
+    TRY(was_invited ? route_account_event(ctx, ROUTED_ACCOUNT_CHANGED, account.id) : OK);
+    return in->link.len > 0 ? imported_link_used(ctx, &account) : OK;
 }
 
 enum err account_change(struct command_context *ctx, const void *raw, struct reply *reply)
@@ -382,7 +397,8 @@ enum err account_change(struct command_context *ctx, const void *raw, struct rep
         FIELD_SET(account_fields, &account, struct account, role, in->role);
         TRY(admins_note(ctx->rows, &account));
     }
-    if (account.role != before.role) { /* an administrator's account is worth taking, even if it is empty */
+    /* An administrator's account is worth taking, even if it is empty. An invited one is meant for its mailbox. */
+    if (account.role != before.role && !account.invited) {
         account_set_use(&account, ACCOUNT_USED);
     }
     if (FIELD_HAS(account_change_fields, in, struct account_change, disabled)) {

@@ -34,6 +34,13 @@ void account_set_use(struct account *account, enum account_use use)
     }
 }
 
+void account_end_invitation(struct account *account)
+{
+    account->invited = false;
+    FIELD_CLEAR(account_fields, account, struct account, invited);
+    account_set_use(account, ACCOUNT_USED);
+}
+
 enum err account_note_sign_in(struct command_context *ctx, struct account *account, bool requires_verification)
 {
     struct email email;

@@ -36,6 +36,8 @@ bool account_is_unused(const struct account *account, bool requires_verification
 bool account_has_protected_claims(const struct account *account);
 /* The caller stores the account. */
 void account_set_use(struct account *account, enum account_use use);
+/* For an invited account that gets its password. The caller stores the account. */
+void account_end_invitation(struct account *account);
 /* In a reducer that lets the account get a token. Stores the account if that changes it. */
 enum err account_note_sign_in(struct command_context *ctx, struct account *account,
                               bool requires_verification) MUST_USE;

@@ -123,6 +123,9 @@ struct auth_create {
     struct bytes identity;    /* packed, of whoever signs in by one (identity.h) */
     int64_t use;              /* enum account_use */
     struct bytes address_key; /* email_key.h */
+    struct bytes claims;      /* token_claims.h */
+    bool invited;             /* invited_account.h */
+    struct bytes wanted;      /* in place of `email`: an address that another account has, unverified */
 };
 extern const struct field auth_create_fields[];
 /* Answer of both: the account and the session's id. */

@@ -14,6 +14,7 @@
 #include "actors/auth/identity.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/invite.h"
+#include "actors/auth/invited_account.h"
 #include "actors/auth/login.h"
 #include "actors/auth/old_password.h"
 #include "actors/auth/options.h"
@@ -151,8 +152,20 @@ static const struct op ops[] = {
      IN(token_claims_in_fields, token_claims_in), .etag = account_tag, .reduce = token_claims_set_reduce,
      .ends_access = true, .since = TOKEN_CLAIMS_SINCE},
     {AUTH_MAKE_USER, OP_PROCEDURE, OP_SECRET | OP_HASHES, ROLE_ADMIN, 201, "make_user", METHOD_POST, "/v1/users",
-     "Create an account for a user", IN(signup_fields, signup_in), .out = account_fields,
+     "Create an account for a user, or invite them", IN(new_user_fields, signup_in), .out = account_fields,
      .state_size = sizeof(struct login_state), .steps = make_user_steps, .scope = NEEDS_ACCOUNTS_WRITE},
+    {AUTH_RESEND_INVITATION, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "resend_user_invitation", METHOD_POST,
+     "/v1/users/{username}/invitation", "Resend a user's invitation", IN(username_fields, username_in),
+     .state_size = sizeof(struct change_state), .steps = invited_resend_steps, .scope = NEEDS_ACCOUNTS_WRITE,
+     .since = INVITED_SINCE},
+    {AUTH_REVOKE_INVITATION, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "revoke_user_invitation", METHOD_DELETE,
+     "/v1/users/{username}/invitation", "Revoke a user's invitation, and delete its account",
+     IN(username_fields, username_in), .state_size = sizeof(struct change_state), .steps = invited_revoke_steps,
+     .completion = COMPLETION_BY_ALARM, .scope = NEEDS_ACCOUNTS_WRITE, .since = INVITED_SINCE},
+    {AUTH_MAIL_INVITED, OP_COMMAND, .name = "mail_invited", IN(auth_forget_fields, auth_forget),
+     .reduce = invited_mail_reduce, .since = INVITED_SINCE},
+    {AUTH_DELETE_INVITED, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "delete_invited",
+     IN(auth_forget_fields, auth_forget), .reduce = invited_delete_reduce, REVOKES, .since = INVITED_SINCE},
     {AUTH_ADMINISTER, OP_PROCEDURE, OP_TAGGED | OP_SIGN_IN, ROLE_ADMIN, 200, "patch_user", METHOD_PATCH,
      "/v1/users/{username}", "Change an account's role, disable or enable it", IN(administer_fields, administer_in),
      .out = account_fields, .state_size = sizeof(struct change_state), .steps = administer_steps,

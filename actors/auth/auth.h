@@ -55,7 +55,8 @@ struct account {
     int64_t use;              /* enum account_use */
     bool email_verified;      /* not in the row: only in the copies for a token and for the list of users */
     struct bytes address_key; /* of `email`, if that is not name_key's (email_key.h) */
-    bool is_signup;           /* while it is unused: its user has created it (account_use.h) */
+    bool is_signup;           /* while it is unused: its user has created it, or is invited (account_use.h) */
+    bool invited;             /* until the user accepts (invited_account.h) */
 };
 extern const struct field account_fields[]; /* as stored and as the owner sees it */
 extern const struct field profile_fields[]; /* as everybody sees it */

@@ -12,7 +12,7 @@ struct account_details {
     struct id id;
     struct bytes username, email, first_name, last_name, claims, external_id;
     int role;
-    bool email_verified, disabled, bot, needs_administrator;
+    bool email_verified, disabled, bot, needs_administrator, invited;
     int64_t created_at, updated_at;
 };
 const struct field account_details_fields[] = {
@@ -30,6 +30,7 @@ const struct field account_details_fields[] = {
     {FIELD_AT(TYPE_STRING, 12, account_details, claims, FIELD_TEXT), .sub = field_any, .since = TOKEN_CLAIMS_SINCE},
     {FIELD_AT(TYPE_STRING, 13, account_details, external_id, 0), .since = USER_IMPORT_SINCE},
     {FIELD_AT(TYPE_BOOL, 14, account_details, needs_administrator, 0), .since = IMPORTED_ACCESS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 15, account_details, invited, 0), .since = INVITED_SINCE},
     FIELDS_NAMED("AccountDetails")};
 #define COPY(member) FIELD_SET(account_details_fields, &details, struct account_details, member, account.member)
 
@@ -64,6 +65,9 @@ enum err account_details_pack(struct rows *rows, struct id id, struct arena *are
     }
     if (account.external_id.len > 0) {
         COPY(external_id);
+    }
+    if (account.invited) {
+        COPY(invited);
     }
     if (email.needs_administrator) {
         FIELD_SET(account_details_fields, &details, struct account_details, needs_administrator, true);

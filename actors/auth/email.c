@@ -103,6 +103,13 @@ enum err email_erase(struct rows *rows, struct id account)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+enum err email_create_wanted(struct command_context *ctx, struct id account, struct bytes address)
+{
+    struct email email = {0};
+    FIELD_SET(email_fields, &email, struct email, wanted, address);
+    return store(ctx->rows, TABLE_EMAIL, account, email_fields, &email);
+}
+
 enum err email_cancel_verification(struct command_context *ctx, struct id account)
 {
     struct email email;
@@ -236,6 +243,9 @@ static enum err set(struct command_context *ctx, const struct email_ask *in, str
     if (email->bars_links) {
         EMAIL_SET_FLAG(&fresh, bars_links, true);
     }
+    if (fresh.verified && account->invited) { /* email_recover_reduce goes on to set the password */
+        account_end_invitation(account);
+    }
     if (fresh.verified && account->use == ACCOUNT_KEPT_OUT) { /* its tokens work from now on */
         account_set_use(account, ACCOUNT_USED);
     }
@@ -311,6 +321,7 @@ enum err email_find(struct rows *rows, struct id id, enum mail_type type, struct
         TRY(account.bot ? ERR_NOT_FOUND : email_check_may_reset(rows, &account, &email, arena));
     }
     out->username = account.username;
+    out->is_invited = account.invited;
     bool wanted =
         type == MAIL_UNVERIFIED ? !email.verified : email.verified && (type != MAIL_REMINDER || email.reminders);
     wanted = wanted || (type == MAIL_PASSWORD && email.allows_reset);

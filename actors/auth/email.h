@@ -42,6 +42,8 @@ extern const struct field email_fields[];
 enum err email_read(struct rows *rows, struct id account, struct arena *arena, struct email *out) MUST_USE;
 /* In reducers. */
 enum err email_erase(struct rows *rows, struct id account) MUST_USE;
+/* Writes the row of a new account whose address is another's until it is verified. */
+enum err email_create_wanted(struct command_context *ctx, struct id account, struct bytes address) MUST_USE;
 /* Ends the verification link, and forgets a pending address. */
 enum err email_cancel_verification(struct command_context *ctx, struct id account) MUST_USE;
 /* Another product has seen that the address is the account's. Does nothing if the account has another one here. */
@@ -59,6 +61,7 @@ enum err email_check_may_reset(struct rows *rows, const struct account *account,
 /* Where a mail goes, and whom it names. Both in arena memory. */
 struct email_to {
     struct bytes address, username;
+    bool is_invited; /* its MAIL_ADDRESS has the text of MAIL_INVITATION */
 };
 /* Errors: ERR_NOT_FOUND, such a mail is not to be sent any more. */
 enum err email_find(struct rows *rows, struct id account, enum mail_type type, struct arena *arena,

@@ -69,10 +69,11 @@ enum err email_recover_reduce(struct command_context *ctx, const void *raw, stru
     TRY(load_account(ctx->rows, ctx->key, ctx->arena, &account));
     TRY(ctx->known >= RECOVERY_RULES_SINCE && account_has_protected_claims(&account) ? ERR_FORBIDDEN : OK);
     TRY(check_recoverable(ctx->rows, &account, in->requires_verification, ctx->arena));
+    bool was_invited = account.invited;
     TRY(email_change(ctx, in, reply));
     TRY(load_account(ctx->rows, ctx->key, ctx->arena, &account));
     TRY(credentials_end(ctx, &(struct credential_change){.event = ON_REVOKE_ALL, .account = &account}));
-    TRY(account_notify(ctx, &account, MAIL_ACCOUNT_RECOVERED));
+    TRY(was_invited ? OK : account_notify(ctx, &account, MAIL_ACCOUNT_RECOVERED));
     FIELD_SET(account_fields, &account, struct account, password, in->new_password);
     account_set_use(&account, ACCOUNT_USED);
     return packed_row_put(ctx->rows, TABLE_ACCOUNT, ctx->key, account_fields, &account);
@@ -160,6 +161,9 @@ static enum err check_proof(struct procedure *p)
     }
     if (in->password.len > 0) {
         return compare_password(p, rows, &account);
+    }
+    if (account.invited) {
+        return reply_invalid(p->reply, "/new", "required", "Choose a password to accept the invitation");
     }
     bool has_session = id_eq(p->caller.account, account.id) && !caller_has_key(&p->caller);
     if (!has_session) {

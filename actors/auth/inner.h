@@ -88,6 +88,8 @@ extern const struct field logout_fields[], password_fields[], username_fields[],
 enum err list_users_query(struct query_context *ctx, const void *in, struct reply *reply);
 extern const struct step logout_steps[], drop_session_steps[], password_steps[], profile_steps[], delete_now_steps[],
     patch_me_steps[], delete_confirmed_steps[], finish_delete_steps[];
+/* Ends a step, and deletes st->account with this command in place of AUTH_MARK_DELETED. */
+void delete_start(struct procedure *p, uint8_t op);
 /* Compares a password with the caller's, whose account was just read. */
 enum err change_verify(struct procedure *p, struct bytes password, struct account *out) MUST_USE;
 /* The rule for sensitive actions, which a stolen token must not be enough for: the caller gives the account's password,

@@ -4,7 +4,6 @@
 #include "actors/auth/login.h"
 
 #include "actors/auth/access.h"
-#include "actors/auth/account_etag.h"
 #include "actors/auth/account_use.h"
 #include "actors/auth/app_password.h"
 #include "actors/auth/first_admin.h"
@@ -14,25 +13,20 @@
 #include "actors/auth/old_password.h"
 #include "actors/auth/session_lifetime.h"
 #include "actors/auth/username.h"
+#include "actors/features.h"
 #include "actors/services/leaders.h"
 #include "actors/services/posts.h"
 #include "actors/services/tokens.h"
 #include "actors/shared/audit_lines.h"
 #include "actors/shared/follow_up.h"
+#include "actors/shared/mail_text.h"
 #include "actors/shared/placement.h"
 #include "actors/system/system.h"
+#include "actors/window.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
 
-const struct field signup_fields[] = {FIELD_STRING(1, signup_in, username, 1, LIMIT_USERNAME_CHARS, FIELD_REQUIRED),
-                                      FIELD_STRING(2, signup_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_IN_BYTES),
-                                      FIELD_STRING(3, signup_in, password, LIMIT_PASSWORD_CHARS_MIN,
-                                                   LIMIT_PASSWORD_BYTES,
-                                                   FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_SECRET),
-                                      FIELD_STRING(4, signup_in, first_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),
-                                      FIELD_STRING(5, signup_in, last_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),
-                                      FIELD_STRING(6, signup_in, invitation, 0, LIMIT_INVITE_CODE_CHARS, FIELD_SECRET),
-                                      FIELDS_NAMED("Signup")};
+const struct field signup_fields[] = {SIGNUP_FIELDS(FIELD_REQUIRED), FIELDS_NAMED("Signup")};
 const struct field login_fields[] = {
     FIELD_STRING(1, login_in, login, 1, LIMIT_EMAIL_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES),
     FIELD_STRING(2, login_in, password, 0, LIMIT_PASSWORD_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES | FIELD_SECRET),
@@ -113,13 +107,26 @@ enum err signup_admit(const struct procedure *p, bool invited)
 /* An account needs no email address; MiniTwit's are no names. */
 static bool has_email_name(const struct login_state *st)
 {
-    return !st->minitwit && st->signup->email.len > 0;
+    return !st->minitwit && !st->only_wants_address && st->signup->email.len > 0;
 }
 
 /* The second of the two names that lead to the account. */
 static bool has_second_name(const struct login_state *st)
 {
     return st->identity != NULL || has_email_name(st);
+}
+
+/* An invitation, and an address that is only wanted, are useless unless their link arrives. */
+static enum err check_link_arrives(struct procedure *p, const struct signup_in *in)
+{
+    if (procedure_mail_sender(p) == NULL) {
+        return reply_invalid(p->reply, "/new_account", "no_email_delivery",
+                             "This server sends no email, so a new account cannot verify the address");
+    }
+    if (!mail_can_reach(in->email)) {
+        return reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
+    }
+    return CLUSTER_KNOWS(p->known, INVITED_SINCE) ? OK : ERR_UPGRADING;
 }
 
 static enum err signup_check(struct procedure *p)
@@ -137,6 +144,7 @@ static enum err signup_check(struct procedure *p)
         return reply_invalid(p->reply, "/email", "not_an_email",
                              "An email address needs one @ with text on both sides, and no invisible characters");
     }
+    TRY(in->new_account || st->sends_invitation ? check_link_arrives(p, in) : OK);
     st->is_invited = p->signup == SIGNUP_INVITE && !st->first_admin && p->caller.role != ROLE_ADMIN;
     return st->is_invited ? invite_read(p, in->invitation, &st->invited) : OK;
 }
@@ -152,7 +160,7 @@ static enum err signup_hash(struct procedure *p)
 {
     struct login_state *st = p->state;
     TRY(st->is_invited ? invite_authorize(p, st->inviter) : OK);
-    if (st->identity != NULL || st->is_bot) {
+    if (st->identity != NULL || st->is_bot || st->sends_invitation) {
         return OK;
     }
     st->job.password = st->signup->password;
@@ -170,7 +178,8 @@ static bool takes_address(const struct login_state *st)
 static enum err signup_key(struct procedure *p)
 {
     struct login_state *st = p->state;
-    return takes_address(st) ? email_look_up(p, &st->lookup, st->signup->email, EMAIL_TO_TAKE) : OK;
+    enum email_purpose purpose = st->signup->new_account ? EMAIL_TO_FIND : EMAIL_TO_TAKE; /* that reads its holder */
+    return takes_address(st) ? email_look_up(p, &st->lookup, st->signup->email, purpose) : OK;
 }
 
 static enum err signup_username(struct procedure *p)
@@ -179,6 +188,10 @@ static enum err signup_username(struct procedure *p)
     uint64_t chance[2];
     if (takes_address(st)) {
         st->email_key = st->lookup.key;
+    }
+    if (st->signup->new_account) {
+        struct rows *rows = procedure_rows(p, partition_of_name(st->email_key, p->partitions));
+        TRY(name_is_unverified(rows, st->email_key, &st->only_wants_address));
     }
     unsigned second = has_second_name(st) ? partition_of_name(st->email_key, p->partitions) : 0;
     if (second != 0 && procedure_is_down(p, second)) { /* or a retry would find the username taken */
@@ -232,9 +245,13 @@ static void audit_signup(struct procedure *p, const struct login_state *st)
     char detail[sizeof "invitation " + ID_TEXT_BYTES] = "invitation ";
     id_format(st->invited.id, detail + strlen(detail));
     procedure_audit_command(p, "signup", st->signup->username,
-                            st->first_admin  ? BYTES_LIT("the first administrator")
-                            : st->is_invited ? bytes_str(detail)
-                                             : BYTES_NONE);
+                            st->first_admin        ? BYTES_LIT("the first administrator")
+                            : st->is_invited       ? bytes_str(detail)
+                            : st->sends_invitation ? BYTES_LIT("invited by email")
+                                                   : BYTES_NONE);
+    if (st->signup->claims.len > 0) {
+        procedure_audit_command(p, "claims_changed", st->signup->username, BYTES_NONE);
+    }
 }
 
 /* A provider's account gets no password by email, and MiniTwit's clients act for an account without a sign-in. */
@@ -243,10 +260,11 @@ static enum account_use use_at_signup(struct procedure *p, const struct login_st
     if (st->identity != NULL || st->is_bot || st->first_admin || st->minitwit) {
         return ACCOUNT_USED;
     }
-    if (p->caller.role == ROLE_ADMIN) { /* the password is not the choice of the mailbox's reader */
+    if (p->caller.role == ROLE_ADMIN &&
+        !st->sends_invitation) { /* the password is not the choice of the mailbox's reader */
         return ACCOUNT_USED;
     }
-    if (st->no_token) {
+    if (st->no_token || st->sends_invitation) {
         return ACCOUNT_NEVER_SIGNED_IN;
     }
     return account_use_requires_verification(p) ? ACCOUNT_KEPT_OUT : ACCOUNT_USED;
@@ -268,6 +286,15 @@ static enum err signup_create(struct procedure *p)
     } else if (has_email_name(st)) {
         FIELD_SET(auth_create_fields, create, struct auth_create, email, in->email);
         FIELD_SET(auth_create_fields, create, struct auth_create, verifies, procedure_mail_sender(p) != NULL);
+    } else if (st->only_wants_address) {
+        FIELD_SET(auth_create_fields, create, struct auth_create, wanted, in->email);
+        FIELD_SET(auth_create_fields, create, struct auth_create, verifies, true);
+    }
+    if (st->sends_invitation) {
+        FIELD_SET(auth_create_fields, create, struct auth_create, invited, true);
+    }
+    if (in->claims.len > 0) {
+        FIELD_SET(auth_create_fields, create, struct auth_create, claims, in->claims);
     }
     struct bytes key = takes_address(st) ? email_key_to_store(in->email, st->email_key, p->arena) : BYTES_NONE;
     if (key.len > 0) {
@@ -402,35 +429,32 @@ void signup_start(struct procedure *p, const struct signup_in *in)
     procedure_chain(p, signup_saga_steps);
 }
 
+enum err signup_complete(struct procedure *p, struct signup_in **out)
+{
+    struct signup_in *in = arena_alloc(p->arena, sizeof *in);
+    *in = *(const struct signup_in *)p->in;
+    *out = in;
+    if (in->username.len > 0) {
+        return OK;
+    }
+    if (in->email.len == 0) {
+        return reply_invalid(p->reply, "/username", "required", "Send a username, an email address, or both");
+    }
+    uint8_t *name = arena_alloc(p->arena, USERNAME_GENERATED_CHARS);
+    username_generate(p, name);
+    FIELD_SET(signup_fields, in, struct signup_in, username, bytes_of(name, USERNAME_GENERATED_CHARS));
+    return OK;
+}
+
 static enum err signup_begin(struct procedure *p)
 {
-    signup_start(p, p->in);
+    struct signup_in *in;
+    TRY(signup_complete(p, &in));
+    signup_start(p, in);
     return OK;
 }
 
 const struct step signup_steps[] = {{"begin", signup_begin, false}, {0}};
-
-/* By an administrator: nobody is signed in. */
-static enum err make_user_answer(struct procedure *p)
-{
-    struct login_state *st = p->state;
-    account_reply(p->reply, account_fields, st->account, &st->token.account);
-    return OK;
-}
-
-static const struct step make_user_rest[] = {{"answer", make_user_answer, false}, {0}};
-
-static enum err make_user_begin(struct procedure *p)
-{
-    struct login_state *st = p->state;
-    st->signup = p->in;
-    st->no_session = true;
-    st->then = make_user_rest;
-    procedure_chain(p, signup_saga_steps);
-    return OK;
-}
-
-const struct step make_user_steps[] = {{"begin", make_user_begin, false}, {0}};
 
 /* ---- login ---- */
 

@@ -10,7 +10,19 @@
 struct signup_in {
     struct fieldset set;
     struct bytes username, email, password, first_name, last_name, invitation;
+    bool new_account;    /* an unverified holder of the address is no obstacle */
+    struct bytes claims; /* only new_user_fields has it */
 };
+/* The start of signup_fields and of new_user_fields, so that FIELD_HAS works with either. */
+#define SIGNUP_FIELDS(password_flags)                                                        \
+    FIELD_STRING(1, signup_in, username, 1, LIMIT_USERNAME_CHARS, 0),                        \
+        FIELD_STRING(2, signup_in, email, 3, LIMIT_EMAIL_BYTES, FIELD_IN_BYTES),             \
+        FIELD_STRING(3, signup_in, password, LIMIT_PASSWORD_CHARS_MIN, LIMIT_PASSWORD_BYTES, \
+                     (password_flags) | FIELD_IN_BYTES | FIELD_SECRET),                      \
+        FIELD_STRING(4, signup_in, first_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),         \
+        FIELD_STRING(5, signup_in, last_name, 0, LIMIT_NAME_CHARS, FIELD_NULLABLE),          \
+        FIELD_STRING(6, signup_in, invitation, 0, LIMIT_INVITE_CODE_CHARS, FIELD_SECRET),    \
+        FIELD_BOOL(7, signup_in, new_account, 0)
 struct login_in {
     struct fieldset set;
     struct bytes login, password, code;
@@ -29,6 +41,7 @@ struct login_state {
     bool no_session;           /* signup: only the account is made */
     bool no_token;             /* signup: nor does a facade sign a token for it (account_use.h) */
     bool is_bot;               /* signup: without a password */
+    bool sends_invitation;     /* signup: without a password (invited_account.h) */
     bool first_admin;          /* signup: with the link for the first administrator (first_admin.h) */
     bool by_app;               /* login: by a client that cannot ask for a code; it may have a password of its own */
     struct identity *identity; /* signup: for this one (identity.h), without a password; else NULL */
@@ -47,6 +60,7 @@ struct login_state {
     /* Their own. */
     struct bytes username_key, email_key;
     struct email_lookup lookup;
+    bool only_wants_address; /* signup: another account keeps it until this one's link is opened */
     struct auth_create create;
     struct new_session session;
     struct set_password renewal;
@@ -72,6 +86,9 @@ enum err signup_admit(const struct procedure *p, bool invited) MUST_USE;
 /* Makes an account with two unique names. Errors: those of signup_admit, ERR_INVALID_INVITATION, ERR_INVALID_FIELDS,
  * ERR_USERNAME_TAKEN, ERR_EMAIL_TAKEN. */
 extern const struct step signup_saga_steps[];
+/* Copies the request into arena memory, with a generated username if it has only an address. Errors:
+ * ERR_INVALID_FIELDS. */
+enum err signup_complete(struct procedure *p, struct signup_in **out) MUST_USE;
 /* Goes on as POST /v1/auth/signup does, with this input. */
 void signup_start(struct procedure *p, const struct signup_in *in);
 /* A login name without the white space that keyboards and the clipboard put around it. No name has any there. */
@@ -90,7 +107,7 @@ enum err login_verify(struct procedure *p);
  * not of before it. */
 enum err login_revocations(struct procedure *p);
 
-extern const struct step signup_steps[], make_user_steps[], login_steps[], refresh_steps[], cookie_steps[];
+extern const struct step signup_steps[], login_steps[], refresh_steps[], cookie_steps[];
 /* Exchanges st->refresh_token, and answers with the session. */
 extern const struct step refresh_session_steps[];
 /* Makes the session of st->token.account, and answers with it. `session` says what the person has shown. */

@@ -98,6 +98,14 @@ enum err name_find(struct rows *rows, struct bytes key, struct id *out)
     return OK;
 }
 
+enum err name_is_unverified(struct rows *rows, struct bytes key, bool *out)
+{
+    struct name name = {0};
+    enum err err = load(rows, key, &name);
+    *out = err == OK && !name.verified;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 static enum err store(struct command_context *ctx, const struct name *name)
 {
     struct buf packed = {0};

@@ -29,6 +29,8 @@ extern const struct field name_in_fields[];
 struct address address_of_name(struct bytes key, unsigned partitions);
 /* Writes the row of a name that its account is made together with. ERR_USERNAME_TAKEN. */
 enum err name_put(struct command_context *ctx, struct bytes key, struct id account) MUST_USE;
+/* Whether an account has the address, and would lose it to one that verifies it. */
+enum err name_is_unverified(struct rows *rows, struct bytes key, bool *out) MUST_USE;
 /* May an account be called so? They take keys: whatever looks the same folded is the same name. */
 bool username_is_good(struct bytes key);
 bool username_is_reserved(struct bytes key);

@@ -345,6 +345,15 @@ const struct step delete_now_steps[] = {[DELETE_AUDIT] = {"audit", delete_audit,
                                         {"remove", delete_remove, false},
                                         {0}};
 
+void delete_start(struct procedure *p, uint8_t op)
+{
+    struct change_state *st = p->state;
+    (void)delete_audit(p);
+    procedure_command(p, KIND_AUTH, op, address_of_account(&st->account), &st->forget, true);
+    procedure_chain(p, delete_now_steps);
+    procedure_goto(p, DELETE_MARKED);
+}
+
 static enum err delete_check(struct procedure *p)
 {
     struct change_state *st = p->state;

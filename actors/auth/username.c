@@ -35,6 +35,18 @@ enum err username_check(struct bytes key, const char *pointer, struct reply *rep
                                      : OK;
 }
 
+void username_generate(struct procedure *p, uint8_t out[USERNAME_GENERATED_CHARS])
+{
+    static const char prefix[] = "user-", hex[] = "0123456789abcdef";
+    uint8_t chance[(USERNAME_GENERATED_CHARS - (sizeof prefix - 1)) / 2], *digits = out + sizeof prefix - 1;
+    memcpy(out, prefix, sizeof prefix - 1);
+    p->services->random(p, chance, sizeof chance);
+    for (size_t i = 0; i < sizeof chance; i++) {
+        digits[2 * i] = (uint8_t)hex[chance[i] >> 4];
+        digits[2 * i + 1] = (uint8_t)hex[chance[i] & 15];
+    }
+}
+
 /* ---- rows ---- */
 
 static struct bytes row_key(struct arena *arena, struct id account, struct bytes name)

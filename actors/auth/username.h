@@ -21,6 +21,10 @@ struct username_of_in {
 };
 extern const struct field former_name_fields[], new_username_fields[], username_of_fields[];
 
+/* Writes "user-" and 96 random bits in hex. Usernames are public, so it has no part of the user's address. */
+enum { USERNAME_GENERATED_CHARS = 29 };
+void username_generate(struct procedure *p, uint8_t out[USERNAME_GENERATED_CHARS]);
+
 /* AUTH_RENAME decides the claim of a username. It replaces AUTH_WANT_USERNAME and AUTH_SET_USERNAME. */
 struct username_rename {
     struct fieldset set;

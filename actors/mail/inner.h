@@ -16,6 +16,7 @@ struct mail_run {
     struct mail_post post;
     struct id read_for; /* the email whose reminder's partition has been read */
     bool has_password;  /* of a notice: the account has one */
+    bool is_invitation;
     bool begun;
 };
 extern const struct step mail_send_steps[];

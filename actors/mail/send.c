@@ -70,7 +70,7 @@ static enum err find_recipient(struct procedure *p, struct rows *rows, struct em
         return email_find(rows, run->mail.account, (enum mail_type)run->mail.type, p->arena, out);
     }
     TRY(run->mail.type == MAIL_ACCOUNT_DELETED ? OK : account_find(rows, run->mail.account, &account));
-    *out = (struct email_to){run->mail.recipient, arena_copy(p->arena, account.username)};
+    *out = (struct email_to){.address = run->mail.recipient, .username = arena_copy(p->arena, account.username)};
     run->new_address = arena_copy(p->arena, account.email);
     run->has_password = account.password.len > 0;
     return procedure_mail_sender(p) != NULL ? OK : ERR_NOT_FOUND;
@@ -138,6 +138,7 @@ static enum err begin(struct procedure *p)
     }
     run->to = to.address;
     run->username = to.username;
+    run->is_invitation = to.is_invited && run->mail.type == MAIL_ADDRESS;
     mail_admit(p, &run->mail, run->to);
     return OK;
 }
@@ -167,7 +168,7 @@ static enum err make_secret(struct procedure *p)
 static struct mail_render compose(struct procedure *p)
 {
     const struct mail_run *run = p->state;
-    struct mail_render render = {.type = (enum mail_type)run->mail.type,
+    struct mail_render render = {.type = run->is_invitation ? MAIL_INVITATION : (enum mail_type)run->mail.type,
                                  .values = {[MAIL_VAR_USERNAME] = run->username,
                                             [MAIL_VAR_EMAIL] = run->to,
                                             [MAIL_VAR_NEW_EMAIL] = run->new_address,

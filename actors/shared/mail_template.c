@@ -98,6 +98,11 @@ static const struct {
                                     "Your sign-in code is {{code}}.\n\n"
                                     "It works once, for ten minutes, and replaces any earlier code.\n"
                                     "Do not share it. If you did not request it, you can ignore this email.")},
+    [MAIL_INVITATION] = {"invitation.txt", LINK,
+                         "Subject: You are invited\n\nHello,\n\n"
+                         "An account was created for you. Open this link to choose its password:\n\n{{link}}\n\n"
+                         "The link works once and is valid for one day. Then sign in as {{email}}.\n"
+                         "If you did not expect this, you can ignore this email.\n"},
 };
 
 const char *mail_template_file(enum mail_type type)
@@ -155,6 +160,16 @@ static void track_url(struct expansion *expansion, struct bytes literal)
     }
 }
 
+/* It tells the link's page what to ask for. */
+static const char *link_fragment(enum mail_type type)
+{
+    switch (type) {
+    case MAIL_PASSWORD: return "#password=";
+    case MAIL_INVITATION: return "#invitation=";
+    default: return "#email=";
+    }
+}
+
 static bool expand_variable(struct expansion *expansion, struct bytes name, struct buf *out)
 {
     const struct mail_render *render = expansion->render;
@@ -168,7 +183,7 @@ static bool expand_variable(struct expansion *expansion, struct bytes name, stru
     expansion->used |= 1U << i;
     if (i == MAIL_VAR_LINK) { /* browsers send a fragment to no server, so no log gets the token */
         buf_add_bytes(out, expansion->link_url);
-        buf_add_str(out, render->type == MAIL_PASSWORD ? "#password=" : "#email=");
+        buf_add_str(out, link_fragment(render->type));
         i = MAIL_VAR_TOKEN;
         expansion->position = AFTER_LINK;
     }

@@ -27,9 +27,11 @@ enum mail_type {
     MAIL_CREDENTIALS_REVOKED,
     MAIL_ACCOUNT_RECOVERED,
     MAIL_ACCOUNT_DELETED,
-    MAIL_SIGN_IN_CODE /* since EMAIL_SIGN_IN_SINCE */
+    MAIL_SIGN_IN_CODE, /* since EMAIL_SIGN_IN_SINCE */
+    /* Never stored. */
+    MAIL_INVITATION /* the text of MAIL_ADDRESS for an invited account */
 };
-enum { MAIL_TYPES = MAIL_SIGN_IN_CODE + 1 };
+enum { MAIL_STORED_TYPES = MAIL_INVITATION, MAIL_TYPES };
 
 static inline bool mail_is_notice(enum mail_type type)
 {

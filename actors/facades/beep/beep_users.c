@@ -150,6 +150,9 @@ static enum err signup_begin(struct procedure *p)
     }
     TRY(ask_take(ask));
     st->signup = ask->in;
+    if (st->signup->username.len == 0) { /* its client shows the username everywhere */
+        return reply_invalid(p->reply, "/username", "required", "This field is required");
+    }
     st->no_session = st->no_token = true;
     return OK;
 }

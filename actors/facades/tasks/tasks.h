@@ -3,6 +3,7 @@
 #define BELFRY_ACTORS_FACADES_TASKS_H
 
 #include "actors/auth/login.h"
+#include "actors/auth/username.h"
 #include "actors/facades/facade.h"
 #include "actors/reminders/record.h"
 
@@ -52,17 +53,13 @@ void tasks_error(struct reply *reply, int status, const char *error, const char 
 void tasks_cast_error(struct reply *reply, const char *kind, struct bytes value, const char *path);
 
 /* What signup and login keep between their steps. */
-enum {
-    TASKS_GENERATED_AT = 6,
-    TASKS_GENERATED_BYTES = 12
-}; /* "u" of the key and "user-", then as many random bytes in hex */
 struct tasks_login {
     struct login_state shared; /* first: the steps of actors/auth see it */
     struct login_in login;
     struct alias_in alias;
     struct bytes name, username, email; /* as sent */
     struct bytes username_key, email_key;
-    uint8_t name_key[TASKS_GENERATED_AT + 2 * TASKS_GENERATED_BYTES]; /* of the generated name; folds to itself */
+    uint8_t name_key[1 + USERNAME_GENERATED_CHARS]; /* of the generated name; folds to itself */
     unsigned partition;
     struct id skip; /* an alias row that leads to no account */
     unsigned tries;

@@ -21,8 +21,8 @@ _Static_assert(TOKEN_S <= LIMIT_FACADE_TOKEN_S, "revocations are kept as long as
 static bool has_foreign_address_as_name(const struct account *account)
 {
     struct bytes alias = account->alias_username;
-    bool made_here = bytes_start_with(account->username, BYTES_LIT("user-")) &&
-                     account->username.len == sizeof "user-" - 1 + 2 * TASKS_GENERATED_BYTES;
+    bool made_here =
+        bytes_start_with(account->username, BYTES_LIT("user-")) && account->username.len == USERNAME_GENERATED_CHARS;
     return !made_here && alias.len > 0 && memchr(alias.ptr, '@', alias.len) != NULL;
 }
 
@@ -176,16 +176,10 @@ static enum err signup_begin(struct procedure *p)
  * name and alias. */
 static bool draw_name(struct procedure *p, struct tasks_login *st)
 {
-    static const char hex[] = "0123456789abcdef";
     struct bytes placed = st->email_key.len > 0 ? st->email_key : st->username_key;
-    memcpy(st->name_key, "uuser-", TASKS_GENERATED_AT);
+    st->name_key[0] = NAME_USERNAME;
     for (int i = 0; i < NAME_TRIES; i++) {
-        uint8_t chance[TASKS_GENERATED_BYTES];
-        p->services->random(p, chance, sizeof chance);
-        for (size_t c = 0; c < sizeof chance; c++) {
-            st->name_key[TASKS_GENERATED_AT + 2 * c] = (uint8_t)hex[chance[c] >> 4];
-            st->name_key[TASKS_GENERATED_AT + 2 * c + 1] = (uint8_t)hex[chance[c] & 15];
-        }
+        username_generate(p, st->name_key + 1);
         st->partition = partition_of_name(bytes_of(st->name_key, sizeof st->name_key), p->partitions);
         if (placed.len == 0 || st->partition == alias_partition(placed, p->partitions)) {
             return true;

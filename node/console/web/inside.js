@@ -112,12 +112,15 @@ function keepShellSoon() {
   return () => clearTimeout(timer)
 }
 
-/** The notice of an unverified address. It is loaded only where the server sends email. */
+/** The notices of a generated username, and of an unverified address where the server sends email. */
 const notices = store({})
+const hasGeneratedName = account => /^user-[\da-f]{24}$/.test(account?.username)
 function loadNotices() {
-  if (!user.get()?.email) return
-  call("GET", "/auth/options").then(options => options.email_delivery && import("./account/unverified.js").then(notices.set))
-    .catch(() => {}) // the next visit tries again
+  const add = module => notices.set({ ...notices.get(), ...module }), ignore = () => {} // the next visit tries again
+  if (hasGeneratedName(user.get())) import("./account/generated_name.js").then(add, ignore)
+  else if (!user.get()?.email) return
+  call("GET", "/auth/options").then(options => options.email_delivery && import("./account/unverified.js").then(add))
+    .catch(ignore)
 }
 
 const VerifyEmail = later(() => import("./account/verify_email.js"))
@@ -126,7 +129,7 @@ export const Inside = () => needsEmail.use() ? html`<main class="door"><${Verify
 
 function Frame() {
   const [place = "reminders", ...rest] = route.use()
-  const [, , name, View] = placeOf(place), { Unverified } = notices.use()
+  const [, , name, View] = placeOf(place), { Unverified, GeneratedName } = notices.use()
   useEffect(() => keepTitle(name), [name])
   useLayoutEffect(runOutbox, [])
   useEffect(() => { Promise.allSettled([Thread.preload(), loadHome(), loadSpaces()]) }, [])
@@ -145,6 +148,7 @@ function Frame() {
     <${Navigation} at=${place} />
     <main id="main" tabindex="-1" class=${place}>
       <${Unreached} /><${Elsewhere} /><${Unsent} />${Unverified && place !== "me" && html`<${Unverified} />`}
+      ${GeneratedName && hasGeneratedName(user.get()) && html`<${GeneratedName} />`}
       <${Safely} key=${place}><${View} at=${rest} /><//>
     </main>
     <${Dialogs} />

@@ -15,6 +15,8 @@ BOTH = "accounts:read", "accounts:write"
 ADMINISTRATIVE = {("GET", "/v1/accounts/{id}"): ["accounts:read"], ("GET", "/v1/users"): ["accounts:read"],
                   ("POST", "/v1/users"): ["accounts:write"], ("PATCH", "/v1/users/{username}"): list(BOTH),
                   ("GET", "/v1/imported-users/{external_id}"): ["accounts:read"],
+                  ("POST", "/v1/users/{username}/invitation"): ["accounts:write"],
+                  ("DELETE", "/v1/users/{username}/invitation"): ["accounts:write"],
                   ("PUT", "/v1/accounts/{id}/claims"): ["claims:write"]}
 
 node = node_fixture("--partitions", "3", "--workers", "1", "--limits", "off")

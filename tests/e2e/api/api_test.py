@@ -49,7 +49,7 @@ class Accounts(NodeTest):
                                 ({"password": "x" * 1025}, "/password"), ({"password": "\u00e4" * 7}, "/password"), ({"admin": True}, "/admin"), ({"username": 7}, "/username")]:
             answer = self.expect(client.post("/v1/auth/signup", {**good, **change}), 422, "invalid_fields")
             self.assertIn(pointer, [e["pointer"] for e in answer.json["errors"]], answer.text)
-        answer = self.expect(client.post("/v1/auth/signup", {}), 422, "invalid_fields")
+        answer = self.expect(client.post("/v1/auth/signup", {"username": ""}), 422, "invalid_fields")
         self.assertEqual({e["pointer"] for e in answer.json["errors"]}, {"/username", "/password"})
 
     def test_wrong_password_and_unknown_user_look_the_same(self):

@@ -220,7 +220,7 @@ def test_each_event_in_the_code_has_a_schema_and_an_example_that_fits(api):
                if "facades" not in path.parts and not path.name.endswith("_test.c")]
     sources.remove(ROOT / "actors/spaces/record.c")  # the actions of the audit log have such names too
     pattern = (r'"((?:reminder|list|do_not_disturb|friend|invitation|message|'
-               r'channel|conversation|notifications|space|stream)\.[a-z_]+)"')
+               r'channel|conversation|notifications|space|stream)\.(?!txt")[a-z_]+)"')  # not an email's template
     in_code = {name for path in sources for name in re.findall(pattern, path.read_text())}
     assert in_code | {"message", "presence", "typing"} == set(events)
 

@@ -2,10 +2,13 @@
 
 People confirm any email that they get, but type only their own password. The issuer vouches only for a person's own
 mailbox. Whoever gets into an account writes a reminder there. An administrator creates accounts, and grants claims
-to their owners. Half of the sequences have an international domain, which is typed in either spelling. Twice a night
-passes, in which all links expire. The oracle:
+to their owners. A backend adds mailboxes to teams as the guide does, and resends and revokes its invitations; people
+sign up with others' addresses, also without a username or with `new_account`. Half of the sequences have an
+international domain, which is typed in either spelling. Twice a night passes, in which all links expire. The oracle:
 
 - Nobody reads another's reminder, or gets another's claims.
+- A team's claims reach only the reader of the invited mailbox, who gets them unless the address is verified elsewhere.
+- An invitation is revoked only until it is accepted, and its link then does nothing.
 - An expired link does nothing.
 - Both spellings lead to the same account, and at most one account has verified a mailbox.
 - Whoever has their password or their verified mailbox gets back in; into a provider's account, by the button.
@@ -35,7 +38,7 @@ FLAGS = "--oidc-link-by-email", "--email-sign-in", "--cors-origins", ORIGIN
 DAYS, STEPS_A_DAY, NIGHT_HOURS = 2, 10, 25
 ASCII_DOMAIN, UNICODE_DOMAIN = "xn--mller-kva.example", "müller.example"
 RESETS_MAX = 2  # of three an hour; the oracle needs the last
-SECRET = re.compile(r"#(email|password)=([\w-]+)|sign-in (code) is (\d+)")
+SECRET = re.compile(r"#(email|password|invitation)=([\w-]+)|sign-in (code) is (\d+)")
 Steps = Iterator[str | None]  # yields None to wait for the emails, and "night" to wait for the next day
 
 
@@ -107,7 +110,7 @@ class Search:
             self.deliver()
 
     def pass_night(self) -> None:
-        self.expired |= {secret for (_, kind), secret in self.secrets.items() if kind == "email"}
+        self.expired |= {secret for (_, kind), secret in self.secrets.items() if kind in ("email", "invitation")}
         advance(self.site.node, hours=NIGHT_HOURS)
         self.site.issuer.ahead_s += NIGHT_HOURS * 3600
         self.root = self.site.node.login("root")
@@ -121,6 +124,7 @@ class Sequence:
         self.people = [Person(f"al{seed}", self.mailboxes[0]), Person(f"vi{seed}", self.mailboxes[1]),
                        Person(f"mal{seed}", None)]
         self.accounts: dict[str, Account] = {}
+        self.invitations: dict[str, tuple[str, str]] = {}  # the open ones: username and mailbox, by account id
         self.resets: collections.Counter[str] = collections.Counter()
         self.story: list[str] = []
 
@@ -129,7 +133,8 @@ class Sequence:
             self.sign_up: 3, self.sign_up_at_beep: 2, self.get_administrators_account: 1.5, self.get_claims: 1.5,
             self.sign_in: 1, self.use: 1, self.create_key: 1,
             self.change_address: 3, self.resend: 1, self.confirm: 6, self.reset: 2, self.enter_code: 2,
-            self.press_button: 3, self.link: 1, self.unlink: 0.5, self.revoke: 1}
+            self.press_button: 3, self.link: 1, self.unlink: 0.5, self.revoke: 1,
+            self.invite: 3, self.accept: 4, self.resend_invitation: 1, self.revoke_invitation: 1}
         for _ in range(DAYS):
             for _ in range(STEPS_A_DAY):
                 action, = self.random.choices(list(weights), list(weights.values()))
@@ -137,6 +142,8 @@ class Sequence:
                 yield None
             yield "night"
             self.wake_up()
+        for account in list(self.invitations):
+            yield from self.check_invitation(account)
         for account in self.accounts:
             self.check_readers(account)
         for mailbox in self.mailboxes:
@@ -203,6 +210,16 @@ class Sequence:
             if stored["email_verified"] and mailbox_of(stored["email"]) == mailbox and holders != [account]:
                 self.report("a verified address does not lead to its account")
 
+    def check_invitation(self, account_id: str) -> Steps:
+        username, mailbox = self.invitations[account_id]
+        reader, = (who for who in self.people if who.mailbox == mailbox)
+        self.resend_to(reader, username)
+        yield None
+        self.accept(reader)
+        holders = self.search.root.items("/v1/users?email=" + quote(mailbox))
+        if account_id in self.invitations and not any(holder["email_verified"] for holder in holders):
+            self.report("the invited mailbox does not get its account")
+
     def check_recovery(self, owner: Person) -> Steps:
         """The owner has missed the first email, and forgotten the password."""
         self.call(owner, "forget", "POST /auth/forgot", {"email": owner.mailbox})
@@ -240,11 +257,15 @@ class Sequence:
         self.accounts[user["id"]].has_signed_in = True
         if user.get("claims", {}).get("of", who.name) != who.name:
             self.report("a stranger gets another's claims")
+        if user.get("claims", {}).get("team_of", who.mailbox) != who.mailbox:
+            self.report("a team's claims reach another than the invited mailbox")
         return token, user["id"]
 
     def enter(self, who: Person, response: Response) -> None:
         if response.status < 300:
             user = response.json["user"]
+            if user["id"] in self.invitations:
+                self.report("somebody gets into an invited account without its link")
             self.accounts.setdefault(user["id"], Account(who, user["username"], False, user.get("email")))
             who.sessions.append(self.take_session(who, response))
             self.write(who, *who.sessions[-1])
@@ -257,16 +278,21 @@ class Sequence:
 
     # ---- what people do ----
 
-    def new_user(self, who: Person) -> dict[str, str]:
-        address = self.random.choice([*self.mailboxes, who.mailbox, None])
-        return {"username": f"{who.name}-{len(self.story)}", "password": who.password,
-                **({"email": address} if address else {})}
+    def new_user(self, who: Person) -> dict[str, Any]:
+        body: dict[str, Any] = {"username": f"{who.name}-{len(self.story)}", "password": who.password}
+        if address := self.random.choice([*self.mailboxes, who.mailbox, None]):
+            body |= {"email": address, "new_account": self.random.random() < 0.4}
+            if self.random.random() < 0.4:
+                del body["username"]
+        return body
 
     def sign_up(self, who: Person) -> None:
         body = self.new_user(who)
         response = self.call(who, "sign up", "POST /auth/signup", body)
         if response.status == 201:
-            self.accounts[response.json["user"]["id"]] = Account(who, body["username"], True, body.get("email"))
+            user = response.json["user"]
+            self.search.outcomes["sign up past a squatter", 201] += "email" in body and "email" not in user
+            self.accounts[user["id"]] = Account(who, user["username"], True, body.get("email"))
             self.enter(who, response)
 
     def sign_up_at_beep(self, who: Person) -> None:
@@ -289,8 +315,55 @@ class Sequence:
         body = self.new_user(who)
         response = self.call(who, "get an administrator's account", "POST /users", body, self.search.root.token)
         if response.status == 201:
-            account = Account(who, body["username"], True, body.get("email"), has_grants=True)
+            account = Account(who, response.json["username"], True, body.get("email"), has_grants=True)
             self.accounts[response.json["id"]] = account
+
+    def invite(self, who: Person) -> None:
+        mailbox, token = self.random.choice(self.mailboxes), self.search.root.token
+        body = {"email": mailbox, "claims": {"team_of": mailbox}}
+        response = self.call(who, "invite", "POST /users", body, token)
+        if response.status == 409:
+            holder, = self.search.root.items("/v1/users?email=" + quote(mailbox))
+            if holder["email_verified"]:
+                ok(self.call(who, "add to a team", f"PUT /accounts/{holder['id']}/claims", {"claims": body["claims"]},
+                             token))
+                self.accounts[holder["id"]].has_grants = True
+                return
+            response = self.call(who, "invite past a squatter", "POST /users", body | {"new_account": True}, token)
+        self.invitations[ok(response)["id"]] = response.json["username"], mailbox
+
+    def accept(self, who: Person) -> None:
+        token = self.search.secrets.pop((who.mailbox or "", "invitation"), None)
+        if token is None or self.call(who, "accept", "POST /auth/email",
+                                      {"token": token, "new": who.password}).status != 204:
+            return
+        account_id = self.log_in(who, who.mailbox or "")
+        if token in self.search.expired or account_id not in self.invitations:
+            self.report("an expired or revoked invitation works")
+            return
+        username, mailbox = self.invitations.pop(account_id)
+        self.accounts[account_id] = Account(who, username, True, mailbox, has_grants=True)
+        if ok(self.search.root.get("/v1/accounts/" + account_id)).get("claims") != {"team_of": who.mailbox}:
+            self.report("an accepted invitation lacks its claims")
+        self.sign_in(who, who.mailbox)
+
+    def resend_invitation(self, who: Person) -> None:
+        if self.invitations:
+            self.resend_to(who, self.random.choice(list(self.invitations.values()))[0])
+
+    def resend_to(self, who: Person, username: str) -> None:
+        ok(self.call(who, "resend an invitation", f"POST /users/{username}/invitation", token=self.search.root.token))
+
+    def revoke_invitation(self, who: Person) -> None:
+        """Also tries accounts that are not invited, or no longer."""
+        names = {account_id: account.username for account_id, account in self.accounts.items()}
+        names |= {account_id: username for account_id, (username, _) in self.invitations.items()}
+        if names:
+            account_id = self.random.choice(list(names))
+            response = self.call(who, "revoke an invitation", f"DELETE /users/{names[account_id]}/invitation",
+                                 token=self.search.root.token)
+            if response.status != (204 if self.invitations.pop(account_id, None) else 409):
+                self.report("a revocation does not delete exactly the invited accounts")
 
     def sign_in(self, who: Person, login: str | None = None) -> None:
         logins = [*self.mailboxes, *(one.username for one in self.accounts.values() if one.owner is who)]

@@ -19,7 +19,7 @@ BY_GUEST = re.compile(r"/join|POST .*/invitations/\{|/members/me|/decline|PATCH 
 
 
 class Step:
-    """A call, with fixed values for some of its fields. A string is a template (vocabulary.py)."""
+    """A call, with fixed values for some of its fields. A string is a template (vocabulary.py); None omits."""
 
     def __init__(self, name: str, /, **fields: Any) -> None:
         self.name, self.fields = name, fields
@@ -42,6 +42,7 @@ VERIFY = [Step("PUT /v1/users/me/email", email="{own_email}"), Step("POST /v1/au
 LIST, LIST_MEMBER = ["POST /v1/lists"], "PUT /v1/lists/{id}/members/{username}"
 SHARE = [Step(LIST_MEMBER), Step(LIST_MEMBER, by_guest=True),
          Step(REMIND, by_guest=True, list="{list}", assignee="{username}", due_at="{date}", public=False)]
+INVITEE = "invited-{self}"
 SQS_QUEUE, SQS_SEND = ["sqs POST CreateQueue", "PUT /v1/topics/{topic}"], Step("sqs POST SendMessage")
 
 # The first pattern that matches an operation's name counts.
@@ -87,6 +88,7 @@ PLANS = {
     r"/auth/code$": Plan(steps=VERIFY),
     r"/auth/code/session": Plan(steps=[*VERIFY, Step("POST /v1/auth/code")]),
     r"/auth/email|/authentication/verify$": Plan(steps=[Step("PUT /v1/users/me/email")]),
+    r"\}/invitation$": Plan(steps=[Step("POST /v1/users", username=INVITEE, email="{email}", password=None)]),
     r"^PATCH /v1/users/me/email": Plan(["POST /v1/auth/email"]),
     r"/delegations": Plan(["POST /v1/channels/{id}/webhooks", INVITE]),
     r"^PUT /v1/cluster/(event-route|chat-pipeline)": Plan(steps=[Step("PUT /v1/topics/{topic}", by_admin=True)]),
@@ -106,6 +108,7 @@ PLANS = {
 # Values that an operation needs, where the name of the field says too little.
 FIELDS: dict[str, dict[str, Any]] = {
     r"^POST /v1/(auth/signup|auth/administrator|bots|users)$|/me/username": {"username": "{new_name}"},
+    r"\}/invitation$": {"username": INVITEE},
     r"\}/username$": {"new": "{new_name}"},
     r"^POST /v1/auth/email": {"token": "{mailed}", "password": PASSWORD},
     r"/auth/(forgot|code)$": {"email": "{own_email}"},

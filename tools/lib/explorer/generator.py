@@ -169,7 +169,7 @@ class Generator:
                     for _ in range(self._count(schema.get("maxProperties", 3)))}
         fields, required = schema["properties"], [*schema.get("required", ()), *fixed]
         names = [name for name in fields if not fields[name].get("readOnly")
-                 and (name in required or self._includes(name))]
+                 and fixed.get(name, ...) is not None and (name in required or self._includes(name))]
         for group in EXCLUSIVE_FIELDS:
             if len(rivals := [name for name in group if name in names]) > 1:
                 kept = self._choose([name for name in rivals if name in required] or rivals)

@@ -21,8 +21,12 @@ const slipsOf = ({ username, email }) => [
   email && !/^[^@ ]+@[^@ ]+$/.test(email) && { pointer: "/email", code: "not_an_email" },
 ].filter(Boolean)
 
+/** A sign-up with an address needs no username. */
+const bodyOf = ({ email, username, new_account, ...rest }) => !email ? { ...rest, username }
+  : { ...rest, email, ...username && { username }, ...new_account && { new_account: true } }
+
 function useForm(action, slips = () => []) {
-  const [busy, problem, submit] = useSubmit(({ email, ldap, ...fields }) => enter(ldap ? "ldap" : action, email ? { ...fields, email } : fields)
+  const [busy, problem, submit] = useSubmit(({ email, ldap, ...fields }) => enter(ldap ? "ldap" : action, bodyOf({ ...fields, email }))
     .then(() => email && !isDeliverable(email) && tell(say("undeliverable")))
     .catch(refusal => { throw Object.assign(refusal, { next: { errors: slips({ ...fields, email }) } }) }))
   const wrong = name => explainField(problem, name) ?? (problem && FIELD_OF[problem.code] === name ? explain(problem) : explainField(problem?.next, name))
@@ -34,13 +38,15 @@ function useForm(action, slips = () => []) {
 /** invitation: the code of the address that brought somebody here. Others are asked for one if they need it. */
 function SignUp({ invitation, mails, needsEmail }) {
   const { busy, problem, submit, wrong, alert } = useForm("signup", slipsOf)
-  const [invited, setInvited] = useState(false)
+  const [invited, setInvited] = useState(false), [isTaken, setTaken] = useState(false)
+  useEffect(() => { if (problem?.code === "email_taken") setTaken(true) }, [problem])
   useEffect(() => { if (invitation || wrong("invitation")) setInvited(true) })
   return html`<form onSubmit=${submit} novalidate>
     <${Field} name="username" label=${say("username")} error=${wrong("username")} autocomplete="username" autocapitalize="none"
-      spellcheck=${false} required />
+      hint=${say("usernameIfWanted")} spellcheck=${false} />
     <${Field} name="email" type="email" label=${say(needsEmail ? "email" : "emailIfWanted")} error=${wrong("email")} hint=${mails === undefined ? "\u00a0" : say(mails ? "emailHint" : "emailHintNoMail")} autocomplete="email" />
-    ${mails && problem?.code === "email_taken" && html`<p class="hint">${say("claimEmail")}</p>`}
+    ${mails && isTaken && html`<label class="choice"><input type="checkbox" name="new_account" />
+      ${say("claimEmail")}</label>`}
     <${Field} name="password" type="password" label=${say("password")} error=${wrong("password")} hint=${say("passwordHint")}
       autocomplete="new-password" required />
     ${invited && html`<${Field} name="invitation" label=${say("signupCode")} error=${wrong("invitation")} defaultValue=${invitation}

@@ -6,7 +6,8 @@ import { say } from "../words.js"
 import "./unverified_words.js"
 
 export function Unverified() {
-  const [state, , reload] = useLoaded("/users/me/email"), isShown = Boolean(state?.email && !state.verified)
+  const [state, , reload] = useLoaded("/users/me/email")
+  const isShown = Boolean((state?.email ?? state?.wanted) && !state.verified)
   useEffect(() => {
     if (!isShown) return
     addEventListener("focus", reload) // the link may be opened in another window

@@ -8,11 +8,12 @@ import { some } from "./operate_erase.js"
 import { Create, FormButtons } from "./operate_create.js"
 import { EventRoute } from "./operate_event_route.js"
 import { Refusal } from "./operate_topic.js"
-import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useSubmit } from "../ui/parts.js"
+import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useEmailDelivery, useSubmit } from "../ui/parts.js"
 import { readPages, useRefresh } from "../ui/paged_list.js"
 import { go, to } from "../ui/route.js"
 import { SessionName } from "../account/session_name.js"
 import { explain, explainField, say } from "../words.js"
+import "./operate_invited_words.js"
 
 const PAGE = 50, PAUSE_MS = 250
 const FILTERS = { "": "", admins: "&role=admin", disabled: "&disabled=true" }
@@ -77,6 +78,27 @@ function NewAccount({ add, close }) {
     <${FormButtons} busy=${busy} text=${say("makeAccount")} close=${close} /></form>`
 }
 
+function NewInvitee({ add, close }) {
+  const [busy, problem, submit] = useSubmit(async ({ email }) => {
+    add(await call("POST", "/users", { email }))
+    tell(say("inviteSent"))
+    close()
+  })
+  return html`<form onSubmit=${submit}>
+    <${Field} name="email" type="email" label=${say("email")} hint=${say("inviteByEmailHint")} autocomplete="off" required
+      error=${problem && (explainField(problem, "email") ?? explain(problem))} />
+    <${FormButtons} busy=${busy} text=${say("inviteSend")} close=${close} /></form>`
+}
+
+function InvitationButtons({ account, drop }) {
+  const name = account.email ?? account.username
+  const resend = () => callFor(account, "POST", "/invitation").then(() => tell(say("inviteSent")), complain)
+  const revoke = () => confirmFirst({ title: say("inviteRevoke"), text: say("inviteRevokeText", { name }),
+    done: say("wasDeleted", { name }), act: () => callFor(account, "DELETE", "/invitation").then(drop) })
+  return html`<button type="button" class="second" onClick=${resend}>${say("inviteResend")}</button>
+    <button type="button" class="second" onClick=${revoke}>${say("inviteRevoke")}</button>`
+}
+
 function NewBot({ add, close }) {
   const [busy, problem, submit] = useSubmit(async ({ bot }) => {
     add(await call("POST", "/bots", { username: bot }))
@@ -112,6 +134,7 @@ function About({ account, change, drop }) {
       <button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>
       ${account.second_factor && html`<button type="button" class="second" onClick=${noFactor}>${say("removeFactor")}</button>`}
       <button type="button" class="second" onClick=${remove}>${say("deleteAccount")}</button>`}
+      ${account.invited && html`<${InvitationButtons} account=${account} drop=${drop} />`}
       ${!account.bot && html`<${PasswordLink} account=${account} />`}</div>
     ${!account.bot && html`<${Sessions} key=${`${account.disabled} ${account.role}`} account=${account} />`}
     <h2>${say("apiKeys")}</h2><${ApiKeys} key=${account.disabled} path=${path + "/api-keys"} owner=${account} creates=${account.bot && !account.disabled} />
@@ -123,6 +146,7 @@ function Account({ account, change, drop }) {
   return html`<li class=${account.disabled ? "off" : ""}><button type="button" class="what" aria-expanded=${String(open)} onClick=${() => setOpen(!open)}><${Face} name=${account.username} />
       <span><${Name}>${account.username}<//><small><bdi>${[names, account.email].filter(Boolean).join(" · ")}</bdi></small></span>
       ${account.bot && html`<b class="badge">${say("bot")}</b>`}${account.role === "admin" && html`<b class="badge">${say("admin")}</b>`}${account.disabled && html`<b class="badge late">${say("disabled")}</b>`}
+      ${account.invited && html`<b class="badge">${say("invitePending")}</b>`}
       <time title=${inFull(new Date(account.created_at))}>${say("since", { when: past(new Date(account.created_at)) })}</time></button>
     ${open && html`<${About} account=${account} change=${change} drop=${drop} />`}</li>`
 }
@@ -164,7 +188,7 @@ function useAccounts(query) {
 }
 
 export function Accounts({ at: [text = ""] }) {
-  const [filter, setFilter] = useState(""), typing = useRef(0)
+  const [filter, setFilter] = useState(""), typing = useRef(0), sendsEmail = useEmailDelivery()
   const { items, cursor, looking, problem, put, add, more } = useAccounts((text && "&q=" + encodeURIComponent(text)) + FILTERS[filter])
   const search = event => {
     const wanted = event.target.value.trim()
@@ -174,6 +198,7 @@ export function Accounts({ at: [text = ""] }) {
   return html`<div class="search"><input type="search" aria-label=${say("findAccount")} placeholder=${say("findAccount")} defaultValue=${text} maxlength="100" spellcheck=${false} autocapitalize="none" onInput=${search} />
       <select aria-label=${say("whichAccounts")} onChange=${event => setFilter(event.target.value)}>${Object.keys(FILTERS).map(key => html`<option value=${key}>${say("which_" + key)}</option>`)}</select>
       <p class="buttons"><${Create} isMain name="new-account" title=${say("newAccount")} Form=${NewAccount} add=${add} />
+        ${sendsEmail && html`<${Create} name="new-invitee" title=${say("inviteByEmail")} Form=${NewInvitee} add=${add} />`}
         <${Create} name="new-bot" title=${say("newBot")} Form=${NewBot} add=${add} /></p></div>
     ${problem ? html`<p class="error" role="alert">${explain(problem)}</p>` : items.length === 0 && !looking ? html`<${Empty} title=${say("noAccounts")} />` : html`
       <ul class="accounts">${items.map(account => html`<${Account} key=${account.id} account=${account} change=${changed => put(account.id, changed)} drop=${() => put(account.id)} />`)}</ul>`}
