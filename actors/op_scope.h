@@ -10,7 +10,7 @@ enum op_scope {
     /* With ROLE_NONE: why the route needs no token. That decides what --private does to it. */
     OPEN_NO_USER_DATA,   /* an anonymous caller gets no user's data */
     OPEN_WITH_SECRET,    /* the route checks a secret itself: a password, a token, or a link that a user made */
-    OPEN_UNLESS_PRIVATE, /* it shows what users publish; on a private server it is NEEDS_UNSCOPED */
+    OPEN_UNLESS_PRIVATE, /* it shows what users publish; on a private server it is NEEDS_CHANNELS_READ */
     OPEN_STATISTICS,     /* with a token, its part about topics is NEEDS_TOPICS_OBSERVE */
 
     /* With another role: which API keys may call the route. A session always may.
