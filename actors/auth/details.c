@@ -10,7 +10,7 @@
 struct account_details {
     struct fieldset set;
     struct id id;
-    struct bytes username, email, first_name, last_name, claims, external_id;
+    struct bytes username, email, first_name, last_name, claims, external_id, invited_email;
     int role;
     bool email_verified, disabled, bot, needs_administrator, invited;
     int64_t created_at, updated_at;
@@ -31,6 +31,7 @@ const struct field account_details_fields[] = {
     {FIELD_AT(TYPE_STRING, 13, account_details, external_id, 0), .since = USER_IMPORT_SINCE},
     {FIELD_AT(TYPE_BOOL, 14, account_details, needs_administrator, 0), .since = IMPORTED_ACCESS_SINCE},
     {FIELD_AT(TYPE_BOOL, 15, account_details, invited, 0), .since = INVITED_SINCE},
+    {FIELD_AT(TYPE_STRING, 16, account_details, invited_email, 0), .since = INVITED_SINCE},
     FIELDS_NAMED("AccountDetails")};
 #define COPY(member) FIELD_SET(account_details_fields, &details, struct account_details, member, account.member)
 
@@ -68,6 +69,8 @@ enum err account_details_pack(struct rows *rows, struct id id, struct arena *are
     }
     if (account.invited) {
         COPY(invited);
+        FIELD_SET(account_details_fields, &details, struct account_details, invited_email,
+                  email.wanted.len > 0 ? email.wanted : account.email);
     }
     if (email.needs_administrator) {
         FIELD_SET(account_details_fields, &details, struct account_details, needs_administrator, true);

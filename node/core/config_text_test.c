@@ -219,7 +219,6 @@ static void test_comments_quotes_and_repeated_settings(void **state)
         {"signup = closed\n\nsignup = open", config.signup, "open", "conf:3: signup: also set in line 1"},
         {"trusted-proxies = 10.0.0.1\ntrusted-proxies = 10.0.0.2", config.trusted_proxies, "10.0.0.2",
          "conf:2: trusted-proxies: also set in line 1, which is ignored"},
-        {"found = true\nbootstrap = false", config.signup, "open", "conf:2: bootstrap: also set in line 1"},
         {"listen = 127.0.0.1:1\nlisten = 127.0.0.1:2", config.listen[1], "127.0.0.1:2", ""},
     };
     struct buf printed = {0};

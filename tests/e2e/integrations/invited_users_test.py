@@ -139,6 +139,7 @@ def test_a_squatter_gets_nothing(node, smtp, key, email):
     settle(node)
     assert expect(key.post("/v1/users", {"email": email, "claims": TEAM}), 409)["code"] == "email_taken"
     account = invite(key, email, new_account=True)
+    assert ok(key.get("/v1/accounts/" + account["id"]))["invited_email"] == email
     expect(accept(node, link(node, smtp, email)), 204)
     assert ok(log_in(node, email))["user"]["id"] == account["id"]
     assert "claims" not in ok(log_in(node, squatter["username"], OTHER))["user"]
