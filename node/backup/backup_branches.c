@@ -497,19 +497,15 @@ static void reset_standings(struct backup_catalog *catalog, struct id cluster)
     }
 }
 
-enum err backup_branches_judge(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
+enum err backup_branches_judge(struct backup_branches *branches, struct backup_catalog *catalog,
                                struct branch_viewer viewer, char *out_why)
 {
-    struct backup_branches branches;
-    struct id cluster = viewer.ledger->cluster;
     size_t recorded = 0;
-    reset_standings(catalog, cluster);
-    enum err err = backup_branches_list(&branches, catalog, place, keys, cluster, &(struct backup_where){0}, out_why);
-    for (size_t i = 0; i < branches.len && err == OK; i++) {
-        err = set_standing(&viewer, &branches.tips[i], &recorded, out_why);
+    reset_standings(catalog, viewer.ledger->cluster);
+    for (size_t i = 0; i < branches->len; i++) {
+        TRY(set_standing(&viewer, &branches->tips[i], &recorded, out_why));
     }
-    backup_branches_close(&branches);
-    return err;
+    return OK;
 }
 
 enum err backup_branches_judge_from(struct backup_catalog *catalog, struct backup_place *place,

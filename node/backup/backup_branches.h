@@ -34,8 +34,10 @@ struct branch_viewer {
     bool awaits_timeline; /* unless its writer of increments is about to report one */
     uint32_t timeline;
 };
-/* Sets the `standing` of each entry. */
-enum err backup_branches_judge(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
+struct backup_branches;
+/* Sets the `standing` of each entry. Load the ledger after the branches were listed: it lacks the record of an own
+ * increment that was made in between. */
+enum err backup_branches_judge(struct backup_branches *branches, struct backup_catalog *catalog,
                                struct branch_viewer viewer, char *out_why) MUST_USE;
 /* The same without a node: for the history of the chain with this base. */
 enum err backup_branches_judge_from(struct backup_catalog *catalog, struct backup_place *place,

@@ -148,7 +148,11 @@ static void assert_kept(struct backup_retention retention, int64_t made_ms, cons
     assert_int_equal(backup_catalog_read(&catalog, place, &keys, why), OK);
     const struct branch_viewer viewer = {.ledger = &(struct backup_ledger){.cluster = cluster},
                                          .awaits_timeline = awaits_timeline};
-    assert_int_equal(backup_branches_judge(&catalog, place, &keys, viewer, why), OK);
+    struct backup_branches branches;
+    assert_int_equal(backup_branches_list(&branches, &catalog, place, &keys, cluster, &(struct backup_where){0}, why),
+                     OK);
+    assert_int_equal(backup_branches_judge(&branches, &catalog, viewer, why), OK);
+    backup_branches_close(&branches);
     assert_int_equal(backup_retention_apply(&retention, &catalog, place, &keys, why), OK);
     assert_int_equal(backup_catalog_read(&catalog, place, &keys, why), OK);
     for (size_t i = 0; i < catalog.len; i++) {

@@ -261,9 +261,9 @@ static void tend_barrier(struct ledger_barrier *barrier, struct node_worker *wor
     }
 }
 
-/* is_current: the node has every record of a backup in the catalog. */
-static enum err judge_catalog(struct backups *backups, const struct place_access *access, bool is_current,
-                              char *out_why)
+/* is_current: the node has every record of a backup or increment in the branches. */
+static enum err judge_branches(struct backups *backups, struct backup_branches *branches, bool is_current,
+                               char *out_why)
 {
     struct backup_ledger ledger = {.cluster = backups->cluster};
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
@@ -277,7 +277,7 @@ static enum err judge_catalog(struct backups *backups, const struct place_access
     if (is_loaded && is_current) {
         ledger.horizon = UINT64_MAX;
     }
-    enum err err = backup_branches_judge(&backups->catalog, access->place, access->keys, viewer, out_why);
+    enum err err = backup_branches_judge(branches, &backups->catalog, viewer, out_why);
     backup_ledger_close(&ledger);
     return err;
 }
@@ -292,15 +292,25 @@ static bool has_standing(const struct backup_catalog *catalog, enum backup_stand
     return false;
 }
 
+static enum err judge_catalog(struct backups *backups, const struct place_access *access, char *out_why)
+{
+    struct backup_branches branches;
+    enum err err = backup_branches_list(&branches, &backups->catalog, access->place, access->keys, backups->cluster,
+                                        &(struct backup_where){0}, out_why);
+    err = err == OK ? judge_branches(backups, &branches, false, out_why) : err;
+    if (err == OK && has_standing(&backups->catalog, BACKUP_UNDECIDED) && pass_barrier(backups)) {
+        err = judge_branches(backups, &branches, true, out_why);
+    }
+    backup_branches_close(&branches);
+    return err;
+}
+
 static enum err read_catalog(struct backups *backups, const struct place_access *access, char *out_why)
 {
     const struct backup_entry *other_history = NULL;
     size_t foreign = 0, named_own = 0;
     TRY(backup_catalog_read(&backups->catalog, access->place, access->keys, out_why));
-    TRY(judge_catalog(backups, access, false, out_why));
-    if (has_standing(&backups->catalog, BACKUP_UNDECIDED) && pass_barrier(backups)) {
-        TRY(judge_catalog(backups, access, true, out_why));
-    }
+    TRY(judge_catalog(backups, access, out_why));
     for (size_t i = 0; i < backups->catalog.len; i++) {
         const struct backup_entry *entry = &backups->catalog.entries[i];
         named_own += id_eq(entry->label.cluster, backups->cluster);

@@ -11,7 +11,7 @@ from backups import make_backup
 from chains import SMALL, Place, remind, saved, titles
 from cloned_chains import named, write
 from fake_s3 import FakeS3
-from harness import Cluster, Node, wait
+from harness import Cluster, Node, free_ports, wait
 from harness import client as harness_client
 from harness.cli import fails, operate, succeeds
 from releases import LAST_RELEASE, release_binary
@@ -228,6 +228,43 @@ def test_the_backups_of_all_members_are_of_one_history(directory):
     assert directory.titles(user) == written
 
 
+def test_a_member_at_a_new_address_continues_the_history(directory):
+    with Cluster(3, *SMALL, *directory.flags, "--backup-keep", "2") as cluster:
+        user, moved = cluster.signup(0, "ada"), cluster.nodes[2]
+        written = back_up(moved, user, "before")
+        moved.stop()
+        old, moved.peer_listen = moved.peer_listen, f"127.0.0.1:{free_ports(1)[0]}"
+        moved.flags = [flag.replace(old, moved.peer_listen) for flag in moved.flags]
+        cluster.start()
+        for node in moved, cluster.nodes[0]:
+            written |= back_up(node, user, f"at {node.port} ")
+            saved(node)
+        assert not any(foreign(node) or "found backups" in node.log_text() for node in cluster.nodes)
+    assert directory.titles(user) == written
+
+
+def test_increments_that_are_made_during_a_slow_listing_are_not_foreign(tmp_path, new_node):
+    with contextlib.closing(FakeS3()) as s3:
+        node = new_node(Place.in_s3(tmp_path, s3.server_port))
+        user = node.start().signup("ada")
+        saved(node)
+        numbers, list_objects = itertools.count(), s3.list_objects
+
+        def list_after_an_increment(request):
+            is_first_page = not {"continuation-token", "start-after"} & set(request.query)
+            if is_first_page and request.query["prefix"].endswith(node.identity("cluster") + "-"):
+                s3.lock.release()  # for the writer's requests
+                try:
+                    write(node, user, f"listing{next(numbers)}.", 1)
+                finally:
+                    s3.lock.acquire()
+            return list_objects(request)
+
+        s3.list_objects = list_after_an_increment
+        back_up(node, user)
+        assert next(numbers) > 0 and foreign(node) == 0 and "found backups" not in node.log_text()
+
+
 @pytest.mark.release
 @pytest.mark.needs("history")
 def test_the_backups_of_the_last_release_need_no_choice_and_expire(directory, new_node, monkeypatch):
@@ -248,3 +285,19 @@ def test_the_backups_of_the_last_release_need_no_choice_and_expire(directory, ne
         written |= back_up(restored, user, f"restored{number}.")
         assert foreign(restored) == 0 and directory.titles(user) == written
     assert names(directory) == set(made_by(restored))
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+def test_a_restored_cluster_needs_no_choice_while_its_upgrade_is_held(directory, new_node, monkeypatch):
+    monkeypatch.setattr(harness_client, "observers", [])
+    node, restored = new_node(directory), new_node(directory)
+    node.binary = release_binary(LAST_RELEASE)
+    user = node.start().signup("ada")
+    written = write(node, user, "first", 1)
+    operate(node, "upgrade", "hold")
+    saved(node)
+    node.stop()
+    operate(restored, "restore", *directory.source)
+    written |= write(restored.start(), user, "restored", 1)
+    assert foreign(restored) == 0 and directory.titles(user) == written
