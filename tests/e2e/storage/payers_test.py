@@ -376,7 +376,8 @@ def test_communities_are_shown_and_count_for_their_owner():
         Topic(ada).publish("x" * 1_000_000)
         before = stored(node, ada)
         path = "/v1/spaces/" + ok(ada.post("/v1/spaces", {"name": "Garden", "public": True}))["id"]
-        role = ok(ada.post(path + "/roles", {"name": "managers", "permissions": ok(ada.get(path))["permissions"]}))["id"]
+        managers = {"name": "managers", "permissions": ok(ada.get(path))["permissions"]}
+        role = ok(ada.post(path + "/roles", managers))["id"]
         ok(bob.post(path + "/join"))
         ok(ada.put(f"{path}/members/{bob.user['id']}/roles/{role}"))
 
