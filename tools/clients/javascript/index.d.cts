@@ -89,7 +89,8 @@ export type RunningJob<Body = any, Data = any> = Omit<Job<Body>, "data"> & {
   data?: Data;
   /** Aborts with a `JobCancelled`. If the handler has read it, a cancelled job is not acknowledged. */
   readonly signal: AbortSignal;
-  /** Stores a JSON value of up to 1 KiB, in the background. `api.getJob` shows it. */
+  /** Stores a JSON value of up to 1 KiB, in the background. `api.getJob` shows it, and a later attempt gets it as
+   * `progress`. */
   reportProgress(value: unknown): void;
   /** Reads the results of `children`, in their order: undefined for one that is not done. Rejects if one is lost. */
   childResults<Result = any>(): Promise<(Result | undefined)[]>;
@@ -114,6 +115,12 @@ export interface WorkerOptions {
   start?: "start" | "end";
   /** Gets each failure that the worker outlives. Default: console.error. */
   onError?: (error: unknown, job?: Job) => void;
+}
+
+/** What the job was published with, beside its `unique_id`. */
+export interface NameOptions extends Limits {
+  tenant?: string;
+  key?: string;
 }
 
 export interface StopOptions {
@@ -205,6 +212,11 @@ export class Belfry {
    * With `own`, a key that may only publish waits for a job that it has published. */
   waitForJob(topic: string, group: string, id: string, options?: { waitMs?: number; own?: boolean } & Limits):
     Promise<Schemas["JobState"]>;
+  /** Resolves to the newest message with that `unique_id`. Rejects with 404, and the likely causes, if there is none. */
+  findJob(topic: string, uniqueId: string, options?: NameOptions): Promise<Schemas["Message"]>;
+  /** Cancels the job that `findJob` finds. `cancelled` is false if it has finished. */
+  cancelJobByName(topic: string, uniqueId: string, options?: NameOptions):
+    Promise<Schemas["JobCancellation"] & { id: string }>;
   /** A job is acknowledged when `handler` returns, and retried later if it throws. */
   worker<Body = any, Data = any>(topic: string, group: string, handler: (job: RunningJob<Body, Data>) => unknown,
     options?: WorkerOptions): Worker;

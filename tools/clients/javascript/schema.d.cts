@@ -203,6 +203,8 @@ export interface components {
       readonly biography?: unknown;
       readonly claims?: unknown;
       readonly external_id?: unknown;
+      readonly email_verified?: unknown;
+      readonly invited?: unknown;
     };
     PutReminderStepBody: {
       text?: string;
@@ -231,6 +233,8 @@ export interface components {
     RedriveDeadLettersBody: {
       ids?: string[];
       max?: number;
+      /** @description At most 128 bytes in UTF-8 */
+      tenant?: string;
     };
     ExtendMessagesBody: {
       receipts: string[];
@@ -391,6 +395,8 @@ export interface components {
       /** @description Any JSON value */
       claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       external_id?: string;
+      email_verified?: boolean;
+      invited?: boolean;
     };
     AccountPage: {
       items: components["schemas"]["Account"][];
@@ -545,7 +551,7 @@ export interface components {
       position?: string;
     };
     Signup: {
-      username: string;
+      username?: string;
       /** @description At most 254 bytes in UTF-8 */
       email?: string;
       /**
@@ -557,6 +563,7 @@ export interface components {
       last_name?: string | null;
       /** Format: password */
       invitation?: string;
+      new_account?: boolean;
     };
     NewBot: {
       username: string;
@@ -575,6 +582,8 @@ export interface components {
       readonly biography?: unknown;
       readonly claims?: unknown;
       readonly external_id?: unknown;
+      readonly email_verified?: unknown;
+      readonly invited?: unknown;
     };
     Cluster: {
       /** Format: uuid */
@@ -695,8 +704,6 @@ export interface components {
       from: string;
       /** Format: date-time */
       to?: string;
-      /** @deprecated */
-      why: string;
       reason: string;
     };
     AvailableNode: {
@@ -970,8 +977,6 @@ export interface components {
       /** Format: int64 */
       members: number;
       permissions: number;
-      /** @deprecated */
-      rights: number;
       /** @enum {string} */
       reactions?: "any" | "emoji";
     };
@@ -1023,16 +1028,6 @@ export interface components {
       requests: number;
       /** Format: int64 */
       failed: number;
-      /**
-       * Format: int64
-       * @deprecated
-       */
-      half_us: number;
-      /**
-       * Format: int64
-       * @deprecated
-       */
-      most_us: number;
       /** Format: int64 */
       p50_us: number;
       /** Format: int64 */
@@ -1481,7 +1476,6 @@ export interface components {
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
       readonly members?: unknown;
-      readonly rights?: unknown;
       readonly permissions?: unknown;
     };
     Topic: {
@@ -1579,6 +1573,23 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
+    };
+    NewUser: {
+      username?: string;
+      /** @description At most 254 bytes in UTF-8 */
+      email?: string;
+      /**
+       * Format: password
+       * @description At most 1024 bytes in UTF-8
+       */
+      password?: string;
+      first_name?: string | null;
+      last_name?: string | null;
+      /** Format: password */
+      invitation?: string;
+      new_account?: boolean;
+      /** @description Any JSON value, of at most 1024 bytes in UTF-8 */
+      claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
     };
     AccountPatch: {
       first_name?: string | null;
@@ -1807,6 +1818,8 @@ export interface components {
       readonly biography?: unknown;
       readonly claims?: unknown;
       readonly external_id?: unknown;
+      readonly email_verified?: unknown;
+      readonly invited?: unknown;
     };
     EventWebhook: {
       /** @description At most 2048 bytes in UTF-8 */
@@ -1856,6 +1869,8 @@ export interface components {
       claims?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       external_id?: string;
       needs_administrator?: boolean;
+      invited?: boolean;
+      invited_email?: string;
     };
     AccountClaims: {
       /** @description Any JSON value, of at most 1024 bytes in UTF-8 */
@@ -1879,8 +1894,6 @@ export interface components {
       /** Format: date-time */
       updated_at: string;
       permissions: number;
-      /** @deprecated */
-      rights: number;
       history_hidden?: boolean;
     };
     ChannelPage: {
@@ -2216,9 +2229,7 @@ export interface components {
       }[];
     };
     Import: {
-      records?: components["schemas"]["ImportedThing"][];
-      /** @deprecated */
-      things?: components["schemas"]["ImportedThing"][];
+      records: components["schemas"]["ImportedThing"][];
     };
     ImportedThing: {
       /** @enum {string} */
@@ -2271,8 +2282,6 @@ export interface components {
       voice?: boolean;
       position?: number;
       permissions?: number;
-      /** @deprecated */
-      rights?: number;
     };
     ImportResults: {
       results: components["schemas"]["ImportResult"][];
@@ -2812,7 +2821,6 @@ export interface components {
       readonly space?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
-      readonly rights?: unknown;
       readonly permissions?: unknown;
       readonly history_hidden?: unknown;
     };
@@ -2921,8 +2929,6 @@ export interface components {
       name: string;
       colour?: string | null;
       permissions?: number;
-      /** @deprecated */
-      rights?: number;
       position?: number;
       history?: boolean;
       readonly id?: unknown;
@@ -2933,8 +2939,6 @@ export interface components {
       name: string;
       colour?: string;
       permissions: number;
-      /** @deprecated */
-      rights: number;
       position: number;
     };
     SpaceRolePage: {
@@ -3342,6 +3346,7 @@ export interface components {
       dedup_id?: string;
       tenant?: string;
       max_attempts?: number;
+      unique_id?: string;
     };
     MessagePage: {
       items: components["schemas"]["Message"][];
@@ -3349,6 +3354,8 @@ export interface components {
       next_cursor: string | null;
       /** @description For messages: subscribe from this cursor to miss no event */
       position?: string;
+      /** @description Why a `unique_id` may have found nothing */
+      hint?: string;
     };
     NewMessageMove: {
       /** @description At most 200 bytes in UTF-8 */
@@ -3591,7 +3598,6 @@ export interface components {
       readonly overrides?: unknown;
       readonly created_at?: unknown;
       readonly updated_at?: unknown;
-      readonly rights?: unknown;
       readonly permissions?: unknown;
       readonly history_hidden?: unknown;
     };
@@ -3615,8 +3621,6 @@ export interface components {
       name?: string;
       colour?: string | null;
       permissions?: number;
-      /** @deprecated */
-      rights?: number;
       position?: number;
       history?: boolean;
     };
@@ -3882,6 +3886,8 @@ export interface components {
       last_error?: string;
       /** Format: date-time */
       first_delivered_at?: string;
+      /** @description Any JSON value */
+      progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** Format: int64 */
       step?: number;
       /** @description Any JSON value */
@@ -4113,6 +4119,9 @@ export interface components {
       progress?: string | Record<string, unknown> | unknown[] | number | boolean | null;
       /** @description Any JSON value */
       result?: string | Record<string, unknown> | unknown[] | number | boolean | null;
+      tenant?: string;
+      /** Format: date-time */
+      ended_at?: string;
       /** @enum {string} */
       held_by?: "paused" | "webhook_disabled" | "webhook_paused" | "webhook_backoff" | "max_in_flight" | "rate_limit" | "tenant_max_in_flight" | "tenant_rate_limit" | "tenant_paused" | "no_consumer" | "key";
       finished?: boolean;
@@ -6265,8 +6274,7 @@ export interface operations {
            *       "created_at": "2030-01-30T09:00:00.000Z",
            *       "updated_at": "2030-01-30T09:00:00.000Z",
            *       "members": 2,
-           *       "permissions": 192,
-           *       "rights": 192
+           *       "permissions": 192
            *     }
            *     ],
            *     "next_cursor": null
@@ -6350,9 +6358,7 @@ export interface operations {
            *         "requests": 250,
            *         "failed": 0,
            *         "p50_us": 400,
-           *         "p99_us": 3000,
-           *         "half_us": 400,
-           *         "most_us": 3000
+           *         "p99_us": 3000
            *       }
            *       ]
            *     }
@@ -6987,7 +6993,10 @@ export interface operations {
   suggestPeople: {
     parameters: {
       query?: {
-        /** @example bo */
+        /**
+         * @description The start of a username, in any case. A plain Latin letter also finds those with accents
+         * @example bo
+         */
         q?: string;
         /**
          * @description The most items in a page
@@ -7590,8 +7599,7 @@ export interface operations {
            *       "created_at": "2030-01-30T09:00:00.000Z",
            *       "updated_at": "2030-01-30T09:00:00.000Z",
            *       "members": 2,
-           *       "permissions": 192,
-           *       "rights": 192
+           *       "permissions": 192
            *     }
            *     ],
            *     "next_cursor": null
@@ -7638,8 +7646,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -7685,8 +7692,7 @@ export interface operations {
            *       "created_at": "2030-01-30T09:00:00.000Z",
            *       "updated_at": "2030-01-30T09:00:00.000Z",
            *       "members": 2,
-           *       "permissions": 192,
-           *       "rights": 192
+           *       "permissions": 192
            *     }
            *     ],
            *     "next_cursor": null
@@ -7945,7 +7951,7 @@ export interface operations {
       path?: never;
       cookie?: never;
     };
-    requestBody: {
+    requestBody?: {
       content: {
         /**
          * @example {
@@ -7954,7 +7960,7 @@ export interface operations {
          *     "password": "correct horse"
          *   }
          */
-        "application/json": components["schemas"]["Signup"];
+        "application/json": components["schemas"]["NewUser"];
       };
     };
     responses: {
@@ -9137,7 +9143,12 @@ export interface operations {
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
-      header?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
       path: {
         /** @example 0194b6f3-77a0-800b-8000-00022e8d41b7 */
         id: string;
@@ -9170,7 +9181,12 @@ export interface operations {
   putAccountClaims: {
     parameters: {
       query?: never;
-      header?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
       path: {
         /** @example 0194b6f3-77a0-800b-8000-00022e8d41b7 */
         id: string;
@@ -9284,8 +9300,7 @@ export interface operations {
            *     "overrides": [],
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Channel"];
@@ -9364,8 +9379,7 @@ export interface operations {
            *     "overrides": [],
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Channel"];
@@ -10124,98 +10138,6 @@ export interface operations {
       };
     };
   };
-  listImportedThings: {
-    parameters: {
-      query?: {
-        /**
-         * @description The most items in a page
-         * @example 20
-         */
-        limit?: number;
-        /** @description The `next_cursor` of the previous page */
-        cursor?: string;
-        /** @description local: read this node's replica without contacting the leader; may be stale */
-        consistency?: components["parameters"]["Consistency"];
-      };
-      header?: never;
-      path: {
-        /**
-         * @description The product whose database is imported
-         * @example minitwit
-         */
-        product: "minitwit" | "remindme" | "tasks" | "chat" | "beep";
-      };
-      cookie?: never;
-    };
-    requestBody?: never;
-    responses: {
-      /** @description OK */
-      200: {
-        content: {
-          /**
-           * @example {
-           *     "items": [
-           *     {
-           *       "type": "account",
-           *       "id": "7",
-           *       "here": "0194b705-46f8-8005-8000-00087c12e93f"
-           *     }
-           *     ],
-           *     "next_cursor": null
-           *   }
-           */
-          "application/json": components["schemas"]["OriginPage"];
-        };
-      };
-    };
-  };
-  importThings: {
-    parameters: {
-      query?: never;
-      header?: never;
-      path: {
-        /**
-         * @description The product whose database is imported
-         * @example minitwit
-         */
-        product: "minitwit" | "remindme" | "tasks" | "chat" | "beep";
-      };
-      cookie?: never;
-    };
-    requestBody: {
-      content: {
-        /**
-         * @example {
-         *     "records": [
-         *     {
-         *       "type": "account",
-         *       "id": "7",
-         *       "username": "eve"
-         *     }
-         *     ]
-         *   }
-         */
-        "application/json": components["schemas"]["Import"];
-      };
-    };
-    responses: {
-      /** @description OK */
-      200: {
-        content: {
-          /**
-           * @example {
-           *     "results": [
-           *     {
-           *       "outcome": "new"
-           *     }
-           *     ]
-           *   }
-           */
-          "application/json": components["schemas"]["ImportResults"];
-        };
-      };
-    };
-  };
   getAnySpace: {
     parameters: {
       query?: {
@@ -10244,8 +10166,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -10626,7 +10547,12 @@ export interface operations {
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
-      header?: never;
+      header?: {
+        /** @description Proceed only if the ETag is one of these, or *; otherwise 412 */
+        "If-Match"?: components["parameters"]["IfMatch"];
+        /** @description Proceed only if the ETag is none of these; otherwise 304, or 412 for a write */
+        "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+      };
       path: {
         /** @example 1042 */
         external_id: string;
@@ -10684,8 +10610,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -10721,8 +10646,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -11405,8 +11329,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -11482,8 +11405,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -11612,8 +11534,7 @@ export interface operations {
            *       "overrides": [],
            *       "created_at": "2030-01-30T09:00:00.000Z",
            *       "updated_at": "2030-01-30T09:00:00.000Z",
-           *       "permissions": 192,
-           *       "rights": 192
+           *       "permissions": 192
            *     }
            *     ],
            *     "next_cursor": null
@@ -11663,8 +11584,7 @@ export interface operations {
            *     "overrides": [],
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Channel"];
@@ -11781,8 +11701,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -12138,7 +12057,6 @@ export interface operations {
            *       "name": "Gardeners",
            *       "colour": "#1e90ff",
            *       "permissions": 192,
-           *       "rights": 192,
            *       "position": 1
            *     }
            *     ],
@@ -12185,7 +12103,6 @@ export interface operations {
            *     "name": "Gardeners",
            *     "colour": "#1e90ff",
            *     "permissions": 192,
-           *     "rights": 192,
            *     "position": 1
            *   }
            */
@@ -12603,6 +12520,12 @@ export interface operations {
         limit?: number;
         /** @description The `next_cursor` of the previous page */
         cursor?: string;
+        /** @description Finds only the newest message with this name, in any state. An empty page then has a `hint` */
+        unique_id?: string;
+        /** @description With `unique_id`: the tenant that the message was published with */
+        tenant?: string;
+        /** @description With `unique_id`: the key that the message was published with */
+        key?: string;
         /** @description local: read this node's replica without contacting the leader; may be stale */
         consistency?: components["parameters"]["Consistency"];
       };
@@ -13580,6 +13503,45 @@ export interface operations {
       };
     };
   };
+  resendUserInvitation: {
+    parameters: {
+      query?: never;
+      header?: {
+        /** @description A retry with the same key returns the first response and has no second effect */
+        "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+      };
+      path: {
+        /** @example bob */
+        username: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
+  revokeUserInvitation: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path: {
+        /** @example bob */
+        username: string;
+      };
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      /** @description No Content */
+      204: {
+        content?: never;
+      };
+    };
+  };
   makePasswordLink: {
     parameters: {
       query?: never;
@@ -14134,8 +14096,7 @@ export interface operations {
            *     "overrides": [],
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Channel"];
@@ -14603,8 +14564,7 @@ export interface operations {
            *     "created_at": "2030-01-30T09:00:00.000Z",
            *     "updated_at": "2030-01-30T09:00:00.000Z",
            *     "members": 2,
-           *     "permissions": 192,
-           *     "rights": 192
+           *     "permissions": 192
            *   }
            */
           "application/json": components["schemas"]["Space"];
@@ -14765,7 +14725,6 @@ export interface operations {
            *     "name": "Gardeners",
            *     "colour": "#1e90ff",
            *     "permissions": 192,
-           *     "rights": 192,
            *     "position": 1
            *   }
            */

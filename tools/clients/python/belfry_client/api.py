@@ -138,6 +138,8 @@ PutUserUsernameBody = TypedDict('PutUserUsernameBody', {
     'biography': NotRequired['Any'],
     'claims': NotRequired['Any'],
     'external_id': NotRequired['Any'],
+    'email_verified': NotRequired['Any'],
+    'invited': NotRequired['Any'],
 })
 PutReminderStepBody = TypedDict('PutReminderStepBody', {
     'text': NotRequired['str'],
@@ -152,6 +154,7 @@ AckMessagesBody = TypedDict('AckMessagesBody', {
 RedriveDeadLettersBody = TypedDict('RedriveDeadLettersBody', {
     'ids': NotRequired['list[str]'],
     'max': NotRequired['int'],
+    'tenant': NotRequired['str'],
 })
 ExtendMessagesBody = TypedDict('ExtendMessagesBody', {
     'receipts': 'list[str]',
@@ -271,6 +274,8 @@ Account = TypedDict('Account', {
     'biography': NotRequired['str'],
     'claims': NotRequired['Any'],
     'external_id': NotRequired['str'],
+    'email_verified': NotRequired['bool'],
+    'invited': NotRequired['bool'],
 })
 AccountPage = TypedDict('AccountPage', {
     'items': 'list[Account]',
@@ -383,12 +388,13 @@ SignedInPage = TypedDict('SignedInPage', {
     'position': NotRequired['str'],
 })
 Signup = TypedDict('Signup', {
-    'username': 'str',
+    'username': NotRequired['str'],
     'email': NotRequired['str'],
     'password': 'str',
     'first_name': NotRequired['str | None'],
     'last_name': NotRequired['str | None'],
     'invitation': NotRequired['str'],
+    'new_account': NotRequired['bool'],
 })
 NewBot = TypedDict('NewBot', {
     'username': 'str',
@@ -407,6 +413,8 @@ NewBot = TypedDict('NewBot', {
     'biography': NotRequired['Any'],
     'claims': NotRequired['Any'],
     'external_id': NotRequired['Any'],
+    'email_verified': NotRequired['Any'],
+    'invited': NotRequired['Any'],
 })
 Cluster = TypedDict('Cluster', {
     'cluster': 'str',
@@ -488,7 +496,6 @@ Availability = TypedDict('Availability', {
 Outage = TypedDict('Outage', {
     'from': 'str',
     'to': NotRequired['str'],
-    'why': 'str',
     'reason': 'str',
 })
 AvailableNode = TypedDict('AvailableNode', {
@@ -679,7 +686,6 @@ Space = TypedDict('Space', {
     'updated_at': 'str',
     'members': 'int',
     'permissions': 'int',
-    'rights': 'int',
     'reactions': NotRequired["Literal['any', 'emoji']"],
 })
 SpacePage = TypedDict('SpacePage', {
@@ -704,8 +710,6 @@ TrafficSample = TypedDict('TrafficSample', {
     'at': 'str',
     'requests': 'int',
     'failed': 'int',
-    'half_us': 'int',
-    'most_us': 'int',
     'p50_us': 'int',
     'p99_us': 'int',
     'accounts': NotRequired['int'],
@@ -1029,7 +1033,6 @@ NewSpace = TypedDict('NewSpace', {
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
     'members': NotRequired['Any'],
-    'rights': NotRequired['Any'],
     'permissions': NotRequired['Any'],
 })
 Topic = TypedDict('Topic', {
@@ -1093,6 +1096,16 @@ UnreadChannelPage = TypedDict('UnreadChannelPage', {
     'items': 'list[UnreadChannel]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+})
+NewUser = TypedDict('NewUser', {
+    'username': NotRequired['str'],
+    'email': NotRequired['str'],
+    'password': NotRequired['str'],
+    'first_name': NotRequired['str | None'],
+    'last_name': NotRequired['str | None'],
+    'invitation': NotRequired['str'],
+    'new_account': NotRequired['bool'],
+    'claims': NotRequired['Any'],
 })
 AccountPatch = TypedDict('AccountPatch', {
     'first_name': NotRequired['str | None'],
@@ -1252,6 +1265,8 @@ NewUsername = TypedDict('NewUsername', {
     'biography': NotRequired['Any'],
     'claims': NotRequired['Any'],
     'external_id': NotRequired['Any'],
+    'email_verified': NotRequired['Any'],
+    'invited': NotRequired['Any'],
 })
 EventWebhook = TypedDict('EventWebhook', {
     'url': 'str',
@@ -1285,6 +1300,8 @@ AccountDetails = TypedDict('AccountDetails', {
     'claims': NotRequired['Any'],
     'external_id': NotRequired['str'],
     'needs_administrator': NotRequired['bool'],
+    'invited': NotRequired['bool'],
+    'invited_email': NotRequired['str'],
 })
 AccountClaims = TypedDict('AccountClaims', {
     'claims': 'Any',
@@ -1301,7 +1318,6 @@ Channel = TypedDict('Channel', {
     'created_at': 'str',
     'updated_at': 'str',
     'permissions': 'int',
-    'rights': 'int',
     'history_hidden': NotRequired['bool'],
 })
 ChannelPage = TypedDict('ChannelPage', {
@@ -1415,8 +1431,7 @@ SpaceImportItems = TypedDict('SpaceImportItems', {
     'items': 'list[SpaceImportItemsItemsItem]',
 })
 Import = TypedDict('Import', {
-    'records': NotRequired['list[ImportedThing]'],
-    'things': NotRequired['list[ImportedThing]'],
+    'records': 'list[ImportedThing]',
 })
 ImportedThing = TypedDict('ImportedThing', {
     'type': "Literal['account', 'follow', 'post', 'reminder', 'space', 'role', 'member', 'holder', 'folder', 'channel', 'friend', 'conversation', 'message']",
@@ -1450,7 +1465,6 @@ ImportedThing = TypedDict('ImportedThing', {
     'voice': NotRequired['bool'],
     'position': NotRequired['int'],
     'permissions': NotRequired['int'],
-    'rights': NotRequired['int'],
 })
 ImportResults = TypedDict('ImportResults', {
     'results': 'list[ImportResult]',
@@ -1627,7 +1641,6 @@ NewChannel = TypedDict('NewChannel', {
     'space': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
-    'rights': NotRequired['Any'],
     'permissions': NotRequired['Any'],
     'history_hidden': NotRequired['Any'],
 })
@@ -1712,7 +1725,6 @@ NewSpaceRole = TypedDict('NewSpaceRole', {
     'name': 'str',
     'colour': NotRequired['str | None'],
     'permissions': NotRequired['int'],
-    'rights': NotRequired['int'],
     'position': NotRequired['int'],
     'history': NotRequired['bool'],
     'id': NotRequired['Any'],
@@ -1722,7 +1734,6 @@ SpaceRole = TypedDict('SpaceRole', {
     'name': 'str',
     'colour': NotRequired['str'],
     'permissions': 'int',
-    'rights': 'int',
     'position': 'int',
 })
 SpaceRolePage = TypedDict('SpaceRolePage', {
@@ -1915,11 +1926,13 @@ Message = TypedDict('Message', {
     'dedup_id': NotRequired['str'],
     'tenant': NotRequired['str'],
     'max_attempts': NotRequired['int'],
+    'unique_id': NotRequired['str'],
 })
 MessagePage = TypedDict('MessagePage', {
     'items': 'list[Message]',
     'next_cursor': 'str | None',
     'position': NotRequired['str'],
+    'hint': NotRequired['str'],
 })
 NewMessageMove = TypedDict('NewMessageMove', {
     'group': 'str',
@@ -2093,7 +2106,6 @@ OverridePut = TypedDict('OverridePut', {
     'overrides': NotRequired['Any'],
     'created_at': NotRequired['Any'],
     'updated_at': NotRequired['Any'],
-    'rights': NotRequired['Any'],
     'permissions': NotRequired['Any'],
     'history_hidden': NotRequired['Any'],
 })
@@ -2115,7 +2127,6 @@ SpaceRolePatch = TypedDict('SpaceRolePatch', {
     'name': NotRequired['str'],
     'colour': NotRequired['str | None'],
     'permissions': NotRequired['int'],
-    'rights': NotRequired['int'],
     'position': NotRequired['int'],
     'history': NotRequired['bool'],
 })
@@ -2286,6 +2297,7 @@ Delivery = TypedDict('Delivery', {
     'last_attempt': NotRequired['bool'],
     'last_error': NotRequired['str'],
     'first_delivered_at': NotRequired['str'],
+    'progress': NotRequired['Any'],
     'step': NotRequired['int'],
     'data': NotRequired['Any'],
     'children': NotRequired['list[ChildJob]'],
@@ -2426,6 +2438,8 @@ JobState = TypedDict('JobState', {
     'last_error': NotRequired['str'],
     'progress': NotRequired['Any'],
     'result': NotRequired['Any'],
+    'tenant': NotRequired['str'],
+    'ended_at': NotRequired['str'],
     'held_by': NotRequired["Literal['paused', 'webhook_disabled', 'webhook_paused', 'webhook_backoff', 'max_in_flight', 'rate_limit', 'tenant_max_in_flight', 'tenant_rate_limit', 'tenant_paused', 'no_consumer', 'key']"],
     'finished': NotRequired['bool'],
     'step': NotRequired['int'],
@@ -3401,8 +3415,6 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'restart_node': ('POST', '/v1/cluster/nodes/{id}/restart', 'once', None, True),
     'list_imported_records': ('GET', '/v1/cluster/products/{product}/records', 'safe', None, True),
     'import_records': ('POST', '/v1/cluster/products/{product}/records', 'once', 'application/json', True),
-    'list_imported_things': ('GET', '/v1/cluster/products/{product}/things', 'safe', None, True),
-    'import_things': ('POST', '/v1/cluster/products/{product}/things', 'once', 'application/json', True),
     'get_any_space': ('GET', '/v1/cluster/spaces/{id}', 'safe', None, True),
     'delete_any_space': ('DELETE', '/v1/cluster/spaces/{id}', 'delete', None, False),
     'export_space': ('GET', '/v1/cluster/spaces/{id}/export', 'safe', None, True),
@@ -3470,7 +3482,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'publish_raw_message': ('POST', '/v1/topics/{topic}/messages/raw', 'key', 'application/octet-stream', True),
     'get_moves': ('GET', '/v1/topics/{topic}/moves', 'safe', None, True),
     'start_move': ('POST', '/v1/topics/{topic}/moves', 'once', 'application/json', True),
-    'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'once', None, True),
+    'purge_topic': ('POST', '/v1/topics/{topic}/purge', 'key', None, True),
     'purge_tenant': ('POST', '/v1/topics/{topic}/purge-tenant', 'key', 'application/json', True),
     'list_schedules': ('GET', '/v1/topics/{topic}/schedules', 'safe', None, True),
     'trim_topic': ('POST', '/v1/topics/{topic}/trim', 'once', None, True),
@@ -3494,6 +3506,8 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'unfollow': ('DELETE', '/v1/users/{username}/follow', 'delete', None, False),
     'list_followers': ('GET', '/v1/users/{username}/followers', 'safe', None, True),
     'list_following': ('GET', '/v1/users/{username}/following', 'safe', None, True),
+    'resend_user_invitation': ('POST', '/v1/users/{username}/invitation', 'key', None, False),
+    'revoke_user_invitation': ('DELETE', '/v1/users/{username}/invitation', 'delete', None, False),
     'make_password_link': ('POST', '/v1/users/{username}/password-link', 'once', None, True),
     'list_posts': ('GET', '/v1/users/{username}/posts', 'safe', None, True),
     'remove_second_factor': ('DELETE', '/v1/users/{username}/second-factor', 'delete', None, False),
@@ -3546,7 +3560,7 @@ OPERATIONS: dict[str, tuple[str, str, str, str | None, bool]] = {
     'receive_messages': ('POST', '/v1/topics/{topic}/groups/{group}/receive', 'safe', 'application/json', True),
     'release_messages': ('POST', '/v1/topics/{topic}/groups/{group}/release', 'safe', 'application/json', True),
     'resume_group': ('POST', '/v1/topics/{topic}/groups/{group}/resume', 'once', 'application/json', False),
-    'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'once', 'application/json', False),
+    'seek_group': ('POST', '/v1/topics/{topic}/groups/{group}/seek', 'key', 'application/json', False),
     'list_tenant_settings': ('GET', '/v1/topics/{topic}/groups/{group}/tenant-settings', 'safe', None, True),
     'put_tenant_settings': ('PUT', '/v1/topics/{topic}/groups/{group}/tenant-settings', 'safe', 'application/json', True),
     'delete_tenant_settings': ('DELETE', '/v1/topics/{topic}/groups/{group}/tenant-settings', 'delete', None, False),
@@ -3954,8 +3968,8 @@ class Api:
         'List or search accounts, newest first (GET /v1/users)'
         return cast('AccountPage', self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'email': email, 'consistency': consistency}, None, headers))
 
-    def make_user(self, body: Signup, *, headers: Mapping[str, str] | None = None) -> Account:
-        'Create an account for a user (POST /v1/users)'
+    def make_user(self, body: NewUser | None = None, *, headers: Mapping[str, str] | None = None) -> Account:
+        'Create an account for a user, or invite them (POST /v1/users)'
         return cast('Account', self._call('make_user', {}, body, headers))
 
     def get_me(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Account:
@@ -4214,14 +4228,6 @@ class Api:
         "Import records from another product's database (POST /v1/cluster/products/{product}/records)"
         return cast('ImportResults', self._call('import_records', {'product': product}, body, headers))
 
-    def list_imported_things(self, product: Literal['minitwit', 'remindme', 'tasks', 'chat', 'beep'], *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> OriginPage:
-        'List imported records (deprecated: use .../records) (GET /v1/cluster/products/{product}/things)'
-        return cast('OriginPage', self._call('list_imported_things', {'product': product, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
-
-    def import_things(self, product: Literal['minitwit', 'remindme', 'tasks', 'chat', 'beep'], body: Import, *, headers: Mapping[str, str] | None = None) -> ImportResults:
-        'Import records (deprecated: use .../records) (POST /v1/cluster/products/{product}/things)'
-        return cast('ImportResults', self._call('import_things', {'product': product}, body, headers))
-
     def get_any_space(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Space:
         'Get any community (GET /v1/cluster/spaces/{id})'
         return cast('Space', self._call('get_any_space', {'id': id, 'consistency': consistency}, None, headers))
@@ -4470,9 +4476,9 @@ class Api:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
         return cast('GroupPage', self._call('list_groups', {'topic': topic, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessagePage:
+    def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, unique_id: str | None = None, tenant: str | None = None, key: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessagePage:
         'Browse retained messages without consuming them (GET /v1/topics/{topic}/messages)'
-        return cast('MessagePage', self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('MessagePage', self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'unique_id': unique_id, 'tenant': tenant, 'key': key, 'consistency': consistency}, None, headers))
 
     def publish_messages(self, topic: str, body: PublishMessagesBody, *, outcomes: bool | None = None, headers: Mapping[str, str] | None = None) -> Published:
         'Publish messages, all or none (POST /v1/topics/{topic}/messages)'
@@ -4585,6 +4591,14 @@ class Api:
     def list_following(self, username: str, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> FollowPage:
         'List the users that a user follows, newest accounts first (GET /v1/users/{username}/following)'
         return cast('FollowPage', self._call('list_following', {'username': username, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    def resend_user_invitation(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
+        "Resend a user's invitation (POST /v1/users/{username}/invitation)"
+        self._call('resend_user_invitation', {'username': username}, None, headers)
+
+    def revoke_user_invitation(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
+        "Revoke a user's invitation, and delete its account (DELETE /v1/users/{username}/invitation)"
+        self._call('revoke_user_invitation', {'username': username}, None, headers)
 
     def make_password_link(self, username: str, *, headers: Mapping[str, str] | None = None) -> PasswordLink:
         'Create a single-use password reset token (POST /v1/users/{username}/password-link)'
@@ -5069,10 +5083,6 @@ class Lists:
         'List imported records and their belfry ids (GET /v1/cluster/products/{product}/records)'
         return cast('Iterator[Origin]', self._call('list_imported_records', {'product': product, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_imported_things(self, product: Literal['minitwit', 'remindme', 'tasks', 'chat', 'beep'], *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Origin]:
-        'List imported records (deprecated: use .../records) (GET /v1/cluster/products/{product}/things)'
-        return cast('Iterator[Origin]', self._call('list_imported_things', {'product': product, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
-
     def export_space(self, id: str, *, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[SpaceExportItemsItem]:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('Iterator[SpaceExportItemsItem]', self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -5121,9 +5131,9 @@ class Lists:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
         return cast('Iterator[Group]', self._call('list_groups', {'topic': topic, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Message]:
+    def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, unique_id: str | None = None, tenant: str | None = None, key: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Message]:
         'Browse retained messages without consuming them (GET /v1/topics/{topic}/messages)'
-        return cast('Iterator[Message]', self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('Iterator[Message]', self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'unique_id': unique_id, 'tenant': tenant, 'key': key, 'consistency': consistency}, None, headers))
 
     def list_schedules(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Iterator[Schedule]:
         "List a topic's schedules (GET /v1/topics/{topic}/schedules)"
@@ -5552,8 +5562,8 @@ class AsyncApi:
         'List or search accounts, newest first (GET /v1/users)'
         return cast('AccountPage', await self._call('list_users', {'limit': limit, 'cursor': cursor, 'q': q, 'role': role, 'disabled': disabled, 'bot': bot, 'email': email, 'consistency': consistency}, None, headers))
 
-    async def make_user(self, body: Signup, *, headers: Mapping[str, str] | None = None) -> Account:
-        'Create an account for a user (POST /v1/users)'
+    async def make_user(self, body: NewUser | None = None, *, headers: Mapping[str, str] | None = None) -> Account:
+        'Create an account for a user, or invite them (POST /v1/users)'
         return cast('Account', await self._call('make_user', {}, body, headers))
 
     async def get_me(self, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Account:
@@ -5812,14 +5822,6 @@ class AsyncApi:
         "Import records from another product's database (POST /v1/cluster/products/{product}/records)"
         return cast('ImportResults', await self._call('import_records', {'product': product}, body, headers))
 
-    async def list_imported_things(self, product: Literal['minitwit', 'remindme', 'tasks', 'chat', 'beep'], *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> OriginPage:
-        'List imported records (deprecated: use .../records) (GET /v1/cluster/products/{product}/things)'
-        return cast('OriginPage', await self._call('list_imported_things', {'product': product, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
-
-    async def import_things(self, product: Literal['minitwit', 'remindme', 'tasks', 'chat', 'beep'], body: Import, *, headers: Mapping[str, str] | None = None) -> ImportResults:
-        'Import records (deprecated: use .../records) (POST /v1/cluster/products/{product}/things)'
-        return cast('ImportResults', await self._call('import_things', {'product': product}, body, headers))
-
     async def get_any_space(self, id: str, *, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> Space:
         'Get any community (GET /v1/cluster/spaces/{id})'
         return cast('Space', await self._call('get_any_space', {'id': id, 'consistency': consistency}, None, headers))
@@ -6068,9 +6070,9 @@ class AsyncApi:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
         return cast('GroupPage', await self._call('list_groups', {'topic': topic, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    async def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessagePage:
+    async def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, unique_id: str | None = None, tenant: str | None = None, key: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> MessagePage:
         'Browse retained messages without consuming them (GET /v1/topics/{topic}/messages)'
-        return cast('MessagePage', await self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('MessagePage', await self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'unique_id': unique_id, 'tenant': tenant, 'key': key, 'consistency': consistency}, None, headers))
 
     async def publish_messages(self, topic: str, body: PublishMessagesBody, *, outcomes: bool | None = None, headers: Mapping[str, str] | None = None) -> Published:
         'Publish messages, all or none (POST /v1/topics/{topic}/messages)'
@@ -6183,6 +6185,14 @@ class AsyncApi:
     async def list_following(self, username: str, *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> FollowPage:
         'List the users that a user follows, newest accounts first (GET /v1/users/{username}/following)'
         return cast('FollowPage', await self._call('list_following', {'username': username, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+
+    async def resend_user_invitation(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
+        "Resend a user's invitation (POST /v1/users/{username}/invitation)"
+        await self._call('resend_user_invitation', {'username': username}, None, headers)
+
+    async def revoke_user_invitation(self, username: str, *, headers: Mapping[str, str] | None = None) -> None:
+        "Revoke a user's invitation, and delete its account (DELETE /v1/users/{username}/invitation)"
+        await self._call('revoke_user_invitation', {'username': username}, None, headers)
 
     async def make_password_link(self, username: str, *, headers: Mapping[str, str] | None = None) -> PasswordLink:
         'Create a single-use password reset token (POST /v1/users/{username}/password-link)'
@@ -6667,10 +6677,6 @@ class AsyncLists:
         'List imported records and their belfry ids (GET /v1/cluster/products/{product}/records)'
         return cast('AsyncIterator[Origin]', self._call('list_imported_records', {'product': product, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
 
-    def list_imported_things(self, product: Literal['minitwit', 'remindme', 'tasks', 'chat', 'beep'], *, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Origin]:
-        'List imported records (deprecated: use .../records) (GET /v1/cluster/products/{product}/things)'
-        return cast('AsyncIterator[Origin]', self._call('list_imported_things', {'product': product, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
-
     def export_space(self, id: str, *, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[SpaceExportItemsItem]:
         'Export a community, page by page, for import into another cluster (GET /v1/cluster/spaces/{id}/export)'
         return cast('AsyncIterator[SpaceExportItemsItem]', self._call('export_space', {'id': id, 'cursor': cursor, 'consistency': consistency}, None, headers))
@@ -6719,9 +6725,9 @@ class AsyncLists:
         "List a topic's consumer groups (GET /v1/topics/{topic}/groups)"
         return cast('AsyncIterator[Group]', self._call('list_groups', {'topic': topic, 'cursor': cursor, 'limit': limit, 'consistency': consistency}, None, headers))
 
-    def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Message]:
+    def list_messages(self, topic: str, *, from_: str | None = None, limit: int | None = None, cursor: str | None = None, unique_id: str | None = None, tenant: str | None = None, key: str | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Message]:
         'Browse retained messages without consuming them (GET /v1/topics/{topic}/messages)'
-        return cast('AsyncIterator[Message]', self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'consistency': consistency}, None, headers))
+        return cast('AsyncIterator[Message]', self._call('list_messages', {'topic': topic, 'from': from_, 'limit': limit, 'cursor': cursor, 'unique_id': unique_id, 'tenant': tenant, 'key': key, 'consistency': consistency}, None, headers))
 
     def list_schedules(self, topic: str, *, cursor: str | None = None, limit: int | None = None, consistency: Literal['linearizable', 'local'] | None = None, headers: Mapping[str, str] | None = None) -> AsyncIterator[Schedule]:
         "List a topic's schedules (GET /v1/topics/{topic}/schedules)"
