@@ -172,7 +172,7 @@ HARMLESS = set("""
     oldest_id parked paused_until redelivered waiting last_at last_id next_at skipped problem status revoked_at
     duplicates edited_at email event failed_at failure files fired_at first_name groups id ids last_name members
     mentions messages minitwit name owner parent pinned position provider published reactions reply_to role
-    completed_at completed_by completed_by_id assignee_id owner_id email_verified invited_email
+    completed_at completed_by completed_by_id assignee_id owner_id email_verified invited invited_email
     occurrence_at second_factor snoozed_until space topic type updated_at username webhook""".split())
 RESTRICTING = {"file_bytes", "hidden", "overrides", "permissions"}
 
