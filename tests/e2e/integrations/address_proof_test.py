@@ -270,6 +270,7 @@ def test_after_the_link_has_expired():
         assert is_verified(site, beep_account)
 
 
+@pytest.mark.release
 @pytest.mark.needs("history")
 def test_an_unused_account_of_the_last_release_gets_no_new_link():
     with site_with(*FLAGS, binary=release_binary("0.8.0")) as site:
