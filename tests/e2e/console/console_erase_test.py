@@ -216,12 +216,22 @@ def list_views(root, other):
             (own, choose("Share"), ["Remove"]), (own, choose("Calendar feed"), ["Revoke the link"])]
 
 
+def application_views(root):
+    guest = root.call("POST", "/users", {"email": "guest@example.org"})["username"]
+    root.call("PUT", "/topics/invoices", {})
+    root.call("PUT", "/topics/invoices/groups/g", {})
+    job, = publish(root, "invoices")
+    return [("operate/accounts/" + guest, [".accounts:not(:has(li + li)) .what"], ["Revoke invitation"]),
+            ("operate/queues/invoices/g", [lambda page: page.fill(job=job), ".find-job form button"],
+             ["Cancel the job"])]
+
+
 @pytest.fixture
 def further_views(node, root):
     """(view, the steps there, controls that erase) where not every button can be pressed."""
     bob, eve = User(node, "bob"), User(node, "eve")
     return [*account_views(node, root), *chat_views(root, bob, eve), *community_views(root, bob, eve),
-            *list_views(root, bob),
+            *list_views(root, bob), *application_views(root),
             ("operate/queues/all", [".page-tabs [name=setup]", lambda page: page.fill(retention_ms="1")], ["Save"])]
 
 

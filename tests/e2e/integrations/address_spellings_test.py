@@ -142,6 +142,7 @@ def test_a_domain_that_idna_refuses_stays_as_it_is(site):
         assert id_of(sign_up(site.node, address)) == site.owner(address)
 
 
+@pytest.mark.release
 @pytest.mark.needs("history")
 def test_the_accounts_of_the_last_release_keep_their_addresses():
     with claim_site(release_binary("0.8.0"), FLAGS) as site:
