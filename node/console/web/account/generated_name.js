@@ -4,5 +4,5 @@ import { say } from "../words.js"
 import { changeUsername } from "./account_chat.js"
 import "./generated_name_words.js"
 
-export const GeneratedName = () => html`<p class="unreached unsent generated-name">${say("usernameGenerated")}
+export const GeneratedName = () => html`<p class="unreached account-notice generated-name">${say("usernameGenerated")}
   <button type="button" class="quiet" onClick=${changeUsername}>${say("chooseUsername")}</button></p>`

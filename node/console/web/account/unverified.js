@@ -13,6 +13,6 @@ export function Unverified() {
     addEventListener("focus", reload) // the link may be opened in another window
     return () => removeEventListener("focus", reload)
   }, [isShown])
-  return isShown && html`<p class="unreached unsent unverified">${say("addressUnverified")}
+  return isShown && html`<p class="unreached account-notice unverified">${say("addressUnverified")}
     <a href=${to("me", "profile")}>${say("resendOrCorrect")}</a></p>`
 }
