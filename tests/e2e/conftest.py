@@ -23,6 +23,7 @@ import gateway_mode  # noqa: E402
 import harness.node  # noqa: E402
 import http2_mode  # noqa: E402
 import needs  # noqa: E402
+import openapi  # noqa: E402
 import releases  # noqa: E402
 import simulated_mode  # noqa: E402
 from markers import MARKERS  # noqa: E402
@@ -181,6 +182,7 @@ def pytest_runtest_setup(item):
     """Runs before the fixtures of the test's class and module, so their nodes get these settings too."""
     random.seed(f"{SEED} {suite_of(item)} {item.name}")
     releases.available = list(releases.COMMITS) if item.get_closest_marker("old_releases") else [releases.LAST_RELEASE]
+    openapi.runs_a_release = "history" in needs.of(item)
     folder = DISK_TMP if item.get_closest_marker("disk") else MEMORY_TMP
     tempfile.tempdir = os.environ["TMPDIR"] = os.getcwd() if simulated_mode.ENABLED else folder
     # One page that the kernel lacks makes background commands smaller, which changes every count of them.

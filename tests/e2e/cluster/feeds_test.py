@@ -682,8 +682,7 @@ def test_a_new_term_means_a_scan(stack):
 
 @pytest.mark.needs("history")
 @pytest.mark.parametrize("old", (0, 1), ids=("old leader", "old subscriber"))
-def test_beside_the_last_release_each_reader_gets_their_own_view(stack, old, monkeypatch):
-    monkeypatch.setattr("harness.client.observers", [])  # the release's responses need not fit today's description
+def test_beside_the_last_release_each_reader_gets_their_own_view(stack, old):
     cluster = stack.enter_context(Cluster(2, *FLAGS, start=False))
     storage, gateway = cluster.nodes
     gateway.flags += ["--gateway"]

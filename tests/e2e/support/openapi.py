@@ -23,6 +23,8 @@ FORMATS = {
 }
 AFTER_DRAFT_7 = set(jsonschema.Draft202012Validator.VALIDATORS) - set(jsonschema.Draft7Validator.VALIDATORS)
 parse = functools.partial(json.loads, parse_float=decimal.Decimal)  # both validators would accept the float 1.0 as an integer
+SUCCESSORS = {"rights": "permissions", "why": "reason", "half_us": "p50_us", "most_us": "p99_us"}
+runs_a_release = False  # set for each test
 CHECKER = jsonschema.FormatChecker(formats=())
 for format_name, matches in FORMATS.items():
     CHECKER.checks(format_name)(lambda value, matches=matches: not isinstance(value, str) or bool(matches(value)))
@@ -165,7 +167,7 @@ class Description:
             return
         if media not in content and "*/*" not in content:
             raise Lie("%s: Content-Type is %s, described: %s" % (what, media, ", ".join(content)))
-        self.check_value(what, "the answer", content.get(media), parse(answer) if media.endswith(("/json", "+json")) else answer.decode("utf-8", "replace"))
+        self.check_value(what, "the answer", content.get(media), parse(answer, object_hook=without_deleted) if media.endswith(("/json", "+json")) else answer.decode("utf-8", "replace"))
         if media == "application/problem+json" and operation["codes"] and (code := parse(answer)["code"]) not in operation["codes"]:
             raise Lie("%s: the error %s is not listed in node/api/descriptions/" % (what, code))
 
@@ -203,6 +205,13 @@ class Description:
             return
         raise Lie("%s: /%s of %s is %s\n  expected: %s" % (
             what, "/".join(map(str, error.absolute_path)), of, error.message[:500], json.dumps({error.validator: error.validator_value})[:500]))
+
+
+def without_deleted(members):
+    """Leaves out the deprecated twins that a node of the last release still sends, in a test that runs one."""
+    if not runs_a_release:
+        return members
+    return {name: value for name, value in members.items() if SUCCESSORS.get(name) not in members}
 
 
 def media_type(headers):
