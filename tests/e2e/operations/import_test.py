@@ -386,15 +386,15 @@ class Hostile(ImportTest):
         self.assertIn("skipped: 1 row of no known table", self.said)
         self.expect(self.login("costly4", "pw"), 401)
         self.expect(self.login("costly5", ""), 401)
-        # Ids that would stand for things of ours, and a text that is none.
-        for product, text in (("tasks", lines({"_id": "0194aabbccdd001000000000", "password": good})), ("remindme", dumpdata([{"id": 2**50, "username": "big"}])),
-                              ("beep", pg_dump(users=[{"id": "u", "username": "\udcff", "password": good}]))):
+        # Ids that would stand for things of ours.
+        for product, text in (("tasks", lines({"_id": "0194aabbccdd001000000000", "password": good})), ("remindme", dumpdata([{"id": 2**50, "username": "big"}]))):
             self.assertEqual(self.bring(product, text, status=1)["account"]["refused"], 1)
 
     def test_files(self):
         whole = pg_dump(users=[{"id": 50, "username": "never", "password": BCRYPT["U*U"]}])
         for text, why in (("", "neither JSON nor"), ("SQLite format 3\0", "neither JSON nor"), (whole[:whole.index("\\.")], "pg_dump's final line is missing"),
                           (whole.replace("never", "ne\tver"), "line 8: the number of values differs"), ('{"a":1}\n{"a":', "line 2: invalid or truncated JSON"), ("[" * 100000, "invalid or truncated JSON"),
+                          (whole.replace("never", "\udcff"), "not UTF-8"),
                           ("[1]", "a row is not an object"), ("[]", "has no users of chat"), (pg_dump(user=[{"id": 1}]), "has no users of chat")):
             code, out, said = self.command("chat", text)
             self.assertEqual((code, out), (1, ""), said)
