@@ -124,7 +124,9 @@ def test_nothing_is_stored_as_an_empty_object(app, node):
           const worker = belfry.worker(topic, "g", job => (job.reportProgress([map]), worker.stop(), { map }),
             { onError: error => errors.push(error.name) });
           await worker.run();
-          assert.deepEqual(await api.getJob({ topic, group: "g", id }), { id, state: "done", result_lost: "not_json" });
+          const { ended_at, ...ended } = await api.getJob({ topic, group: "g", id });
+          assert.ok(Date.parse(ended_at) > 0);
+          assert.deepEqual(ended, { id, state: "done", result_lost: "not_json" });
           assert.deepEqual(errors, ["TypeError", "TypeError"]);
         }
         for (const body of [new (class Ping {})(), Object.create(null), { at: [new Date()] }, Buffer.from("a"),
