@@ -23,15 +23,13 @@ from types import ModuleType
 
 from core import ROOT, Failed, programs, progress, publish, report, results, targets
 from core.belfry import DATED_ACCOUNTS, KEY_LIFETIME_S
-from core.flags import absolute, executable, natural, positive, positive_number, positives, some_of, variable
+from core.flags import absolute, executable, natural, positive, positive_number, positives, some_of
 from core.session import Session
 
 WORKLOADS = {path.stem: path for path in sorted((ROOT / "bench/workloads").glob("[a-z]*.py"))}
 RATIOS = ["get", "writes", "queue", "cores", "checkpoint", "cold"]
-DEFAULT = [*RATIOS, "sign_ups", "sockets", "records", "starts"]
-# Further names. The last four are workloads of release 0.2.0 that others have taken over.
-ALIASES = {"ratios": RATIOS, "get_through": ["get"], "sign_up_load": ["sign_ups"], "sizes": ["queue"],
-           "nodes": ["scale"]}
+DEFAULT = [*RATIOS, "sign_ups", "sockets", "starts"]
+ALIASES = {"ratios": RATIOS}
 
 
 def workload_list() -> str:
@@ -54,11 +52,11 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--binary", action="append", type=executable, default=[], metavar="FILE",
         help="default: $BELFRY, or a new release build; of two, the first is the baseline")
     add("--against", metavar="FILE|RELEASE|COMMIT", help="a baseline: another belfry, in alternating rounds")
-    add("--systems", type=lambda text: text.lower().replace("redis", "valkey").split(","), default=variable("KINDS"),
-        metavar="NAME,...", help="only these, such as belfry,etcd; default: all that are installed")
+    add("--systems", type=lambda text: text.lower().split(","), metavar="NAME,...",
+        help="only these, such as belfry,etcd; default: all that are installed")
     add("--rows", type=some_of(rows), metavar="NAME,...", help="only these rows of the workloads")
-    add("--rounds", type=positive, default=variable("ROUNDS"), metavar="N", help="default: by row")
-    add("--seconds", type=positive, default=variable("SECONDS_EACH"), metavar="S", help="of a round; default: by row")
+    add("--rounds", type=positive, metavar="N", help="default: by row")
+    add("--seconds", type=positive, metavar="S", help="of a round; default: by row")
     add("--peer-rounds", type=positive, metavar="N", help="at most so many rounds for other systems")
     add("--peer-seconds", type=positive, metavar="S", help="at most so long a round for other systems")
     add = parser.add_argument_group("conditions").add_argument
@@ -68,11 +66,9 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
         help="of load before requests with a key are measured; with less, nothing expires (%(default)s)")
     add("--dated-accounts", type=positive, default=DATED_ACCOUNTS, metavar="N",
         help="that get reminders with a date and a key (%(default)s)")
-    add("--share", type=positive_number, default=variable("SHARE"), metavar="CORES", help="of each server; needs root")
-    add("--disk", type=positives, default=variable("DISK"), metavar="WRITES,MB",
-        help="a second, for each server; needs root")
-    add("--neighbour", action="store_true", default=variable("NEIGHBOUR", 0) != "0",
-        help="another process takes a core and writes heavily")
+    add("--share", type=positive_number, metavar="CORES", help="of each server; needs root")
+    add("--disk", type=positives, metavar="WRITES,MB", help="a second, for each server; needs root")
+    add("--neighbour", action="store_true", help="another process takes a core and writes heavily")
     add("--free-gib", type=natural, default=30, metavar="GIB",
         help="with less free space in TMPDIR, a row begins with new servers (%(default)s)")
     add = parser.add_argument_group("results").add_argument
@@ -132,7 +128,7 @@ def find_binaries(options: argparse.Namespace, needed: Sequence[str]) -> None:
     """Leaves one path in options.binary, and another or None in options.against."""
     if len(options.binary) == 2:
         options.against = options.binary[0]
-    options.binary = options.binary[-1] if options.binary else variable("BELFRY")
+    options.binary = options.binary[-1] if options.binary else os.environ.get("BELFRY")
     if not options.binary:
         programs.build("belfry", *needed)
     options.binary = os.path.abspath(options.binary or ROOT / "build/belfry")

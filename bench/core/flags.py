@@ -48,8 +48,3 @@ def executable(path: str) -> str:
     if not os.path.isfile(path) or not os.access(path, os.X_OK):
         raise argparse.ArgumentTypeError(f"{path} is not an executable file")
     return os.path.abspath(path)
-
-
-def variable(name: str, default: object = None) -> str | None:
-    """The default of a flag that releases up to 0.2.0 took from the environment. argparse converts it."""
-    return os.environ.get(name) or (None if default is None else str(default))

@@ -7,6 +7,7 @@ from core.results import BELFRY, Measured, two_digits
 from core.targets import is_rate
 
 UNSYNCED = "NATS", "nginx"
+STEADY_MAX = 1.2  # of the largest round over the smallest; beyond that, a figure has its range
 
 
 class Line(NamedTuple):
@@ -18,6 +19,7 @@ class Line(NamedTuple):
 # These are what a plain HTTP client gets, without leader hints.
 README = [Line("linearizable reads a second", "linearizable reads/s"),
           Line("reminders created a second", "reminders created with a date and a key/s"),
+          Line("ms to create a reminder, p99", "dated write latency at 500/s: p99, ms"),
           Line("jobs published a second, one by one", "JSON objects of 200 bytes published with a key/s"),
           Line("jobs of 64 KiB published a second", "JSON objects of 64 KiB published with a key/s"),
           Line("strings published a second, in batches of 100", "messages published by 100/s"),
@@ -29,13 +31,18 @@ README = [Line("linearizable reads a second", "linearizable reads/s"),
           Line("capacity of twelve nodes, with three as 1", "mix: capacity over that of three nodes @ 12 nodes",
                is_comparison=False)]
 SUMMARY = [Line("plain writes a second", "durable writes/s"),
-           Line("ms to create a reminder, p99", "dated write latency at 500/s: p99, ms"),
            Line("strings received a second, in batches of 100", "messages received by 100/s"),
            Line("plain writes a second, one node", "durable writes of a single node/s"),
            Line("reminders created a second, one node, state larger than memory", "cold writes/s"),
            Line("GETs a second, one node", "GETs/s"),
            Line("jobs run a second, one at a time, one node", "JavaScript, concurrency 1: jobs/s"),
            Line("jobs run a second, 100 at a time, one node", "JavaScript, concurrency 100: jobs/s")]
+
+
+def figure_of(row: Measured, figure: str, system: str) -> str:
+    least, most = min(row.spread(figure, system)), max(row.spread(figure, system))
+    extremes = f" ({two_digits(least)}–{two_digits(most)})" if most > STEADY_MAX * least else ""
+    return two_digits(row.median(figure, system) or 0) + extremes
 
 
 def fastest(row: Measured, figure: str, systems: Sequence[str]) -> str:
@@ -45,7 +52,7 @@ def fastest(row: Measured, figure: str, systems: Sequence[str]) -> str:
     if not systems:
         return ""
     best = min(systems, key=cost)
-    text = f"{best.removeprefix('synced ')} {two_digits(abs(cost(best)))}"
+    text = f"{best.removeprefix('synced ')} {figure_of(row, figure, best)}"
     return f"**{text}**" if cost(best) < cost(BELFRY) else text
 
 
@@ -53,8 +60,8 @@ def cells(line: Line, rows: Sequence[Measured]) -> list[str]:
     """Empty unless the rows have belfry's figure and, for a comparison, another system's."""
     for row in rows:
         peers = [system for system in row.figures.get(line.figure, ()) if system != BELFRY]
-        if (own := row.median(line.figure, BELFRY)) is not None and (peers or not line.is_comparison):
-            return [line.label, two_digits(own),
+        if row.median(line.figure, BELFRY) is not None and (peers or not line.is_comparison):
+            return [line.label, figure_of(row, line.figure, BELFRY),
                     fastest(row, line.figure, [peer for peer in peers if peer not in UNSYNCED]),
                     fastest(row, line.figure, [peer for peer in peers if peer in UNSYNCED])]
     return []

@@ -24,7 +24,7 @@ TAIL_S_MIN = tails.SLICES * tails.SLICE_S
 
 def without_baseline(row: Measured) -> Measured:
     row = Measured(**dataclasses.asdict(row))
-    for by_system in row.versions, row.setups, row.seconds, *row.figures.values():
+    for by_system in row.versions, row.setups, row.seconds, *row.figures.values(), *row.slices.values():
         assert isinstance(by_system, dict)
         by_system.pop(BASELINE, None)
     row.figures = {figure: systems for figure, systems in row.figures.items() if systems}
@@ -128,6 +128,7 @@ def files(pages: Mapping[str, str], results: Mapping[str, Measured]) -> dict[str
     blocks["headline"] = [headline.table(headline.README, rows), report.caption(quoted)]
     blocks["summary"] = [headline.table(headline.SUMMARY, rows)]
     blocks["capacity"] = capacity_block(rows)
-    blocks["machine"] = [f"All figures are of belfry {rows[0].versions[BELFRY]}, measured on {report.settings(rows)}."]
+    blocks["machine"] = [f"All figures are of belfry {rows[0].versions[BELFRY]}, measured on {report.settings(rows)}, "
+                         f"{report.steal(rows)}."]
     images = {f"docs/{row.workload}.svg": row.plot for row in rows if row.plot}
     return {path: filled(text, blocks) for path, text in pages.items()} | images

@@ -13,10 +13,12 @@ LEVEL_MAX = 1.15  # a smaller lead is within the noise
 EXACT_MAX = 100  # a larger lead rests on a few samples, or on the length of the run
 
 
-def cell(values: Sequence[float] | None, with_range: bool = True) -> str:
+def cell(values: Sequence[float] | None, spread: Sequence[float] = ()) -> str:
+    """The median, with the range of `spread`, or else of the values."""
     if not values:
         return ""
-    extremes = f" ({short(min(values))}–{short(max(values))})" if with_range and min(values) < max(values) else ""
+    least, most = min(spread or values), max(spread or values)
+    extremes = f" ({short(least)}–{short(most)})" if least < most else ""
     return short(statistics.median(values)) + extremes
 
 
@@ -43,10 +45,14 @@ def settings(rows: Sequence[Measured]) -> str:
     return "; ".join({row.conditions: row.setting for row in sorted(rows, key=lambda row: row.setting)}.values())
 
 
+def steal(rows: Sequence[Measured]) -> str:
+    return f"with at most {max((row.steal_percent for row in rows), default=0):.1f} % steal time in a row"
+
+
 def caption(rows: Sequence[Measured]) -> str:
     versions = unique(f"{'belfry' if system == BASELINE else system} {version}".strip() for row in rows
                       for system, version in row.versions.items())
-    return f"Measured on {settings(rows)}: {', '.join(versions)}."
+    return f"Measured on {settings(rows)}, {steal(rows)}: {', '.join(versions)}."
 
 
 def rounds(row: Measured) -> str:
@@ -81,7 +87,8 @@ def systems_table(rows: Sequence[Measured]) -> str:
     systems, lines = unique(system for row in rows for system in row.versions), []
     for row in rows:
         for i, figure in enumerate(figure for figure in row.figures if COLUMN not in figure):
-            lines.append([figure, *(cell(row.figures[figure].get(system)) for system in systems),
+            lines.append([figure,
+                          *(cell(row.figures[figure].get(system), row.spread(figure, system)) for system in systems),
                           standing(row, figure), "" if i else rounds(row)])
     return table(["", *(title(system, rows) for system in systems), "belfry is", "rounds"], lines)
 

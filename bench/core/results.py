@@ -31,6 +31,9 @@ class Measured:
     command: str = ""
     plot: str = ""
     workload_rows: list[str] = dataclasses.field(default_factory=list)  # all that the command measures
+    # For a figure that is one statistic of all rounds' samples: that statistic of each round.
+    slices: dict[str, dict[str, list[float]]] = dataclasses.field(default_factory=dict)
+    steal_percent: float = 0  # of the cores' time, which the host of a virtual machine gave to others
 
     @property
     def conditions(self) -> str:
@@ -40,6 +43,10 @@ class Measured:
     def median(self, figure: str, system: str) -> float | None:
         values = self.figures.get(figure, {}).get(system)
         return statistics.median(values) if values else None
+
+    def spread(self, figure: str, system: str) -> list[float]:
+        """The figure of each round."""
+        return self.slices.get(figure, self.figures.get(figure, {})).get(system, [])
 
     def ratios(self, figure: str, system: str) -> list[float]:
         """belfry's figure over that system's, for each pair of rounds. Empty unless every round has its partner."""

@@ -29,6 +29,12 @@ def free_gib() -> float:
     return shutil.disk_usage(tempfile.gettempdir()).free / GIB
 
 
+def processor_ticks() -> tuple[int, int]:
+    """Returns the stolen ones, and all."""
+    ticks = [int(word) for word in Path("/proc/stat").read_text().split()[1:9]]
+    return ticks[-1], sum(ticks)
+
+
 def setting(options: argparse.Namespace) -> str:
     processor = re.search(r"^model name\s*: (.*)$", Path("/proc/cpuinfo").read_text(), re.M)
     parts = [time.strftime("%Y-%m-%d"), f"{os.cpu_count()} cores" + (f" ({processor[1]})" if processor else ""),
@@ -92,6 +98,7 @@ class Session:
                 pooled = self.samples.setdefault((figure, system.name), [])
                 pooled += samples
                 measured.figures.setdefault(figure, {})[system.name] = [statistic(pooled)]
+                measured.slices.setdefault(figure, {}).setdefault(system.name, []).append(statistic(samples))
                 progress(f"  {system.name:<11} {figure:<60} {short(statistic(samples)):>9}")
             if trial.is_subject:
                 measured.plot = trial.plot
@@ -117,7 +124,8 @@ class Session:
     def run_rounds(self, row: Row, systems: Sequence[System], measured: Measured) -> None:
         for system in systems if row.warm_up_seconds else ():
             progress(f"{row.name}, warm-up")
-            discarded = dataclasses.replace(measured, figures={}, seconds={system.name: row.warm_up_seconds})
+            discarded = dataclasses.replace(measured, figures={}, slices={},
+                                            seconds={system.name: row.warm_up_seconds})
             self.run_round(row, system, discarded, Partners(), is_warm_up=True)  # its failures still count
         self.samples.clear()
         failures = dict.fromkeys(systems, 0)
@@ -144,8 +152,11 @@ class Session:
                             setups={system.name: (system.peer or Belfry).setup() for system in systems},
                             command=self.options.commands.get(workload, ""),
                             workload_rows=self.options.workload_rows.get(workload, []))
+        stolen_before, before = processor_ticks()
         for group in [[system] for system in systems] if row.order is Order.CONSECUTIVE else [systems]:
             self.run_rounds(row, group, measured)
+        stolen, ticks = processor_ticks()
+        measured.steal_percent = 100 * (stolen - stolen_before) / max(ticks - before, 1)
         return measured
 
     def is_current(self, row: Measured | None) -> bool:

@@ -6,7 +6,7 @@ import functools
 
 from core import tails
 from core.belfry import Belfry
-from core.flags import AddFlag, positive, variable
+from core.flags import AddFlag, positive
 from core.loads import Queue
 from core.requests import VALUE_BYTES
 from core.servers import Servers
@@ -23,7 +23,7 @@ SINGLE_RECEIVES_MAX_PER_S = 40_000
 
 
 def add_flags(add: AddFlag) -> None:
-    add("--fill", type=positive, default=variable("FILL", 400_000), metavar="N",
+    add("--fill", type=positive, default=400_000, metavar="N",
         help="the largest backlog to receive (%(default)s)")
 
 
@@ -56,16 +56,16 @@ def receive(how: str, batch: int, consumers: int, trial: Trial) -> Figures:
     yield f"receive {how}: CPU, µs", 1e6 * usage.cpu_seconds / max(result["received"], 1)
 
 
-def publish(rate_name: str, name: str, batch: int, size: int, publishers: int, trial: Trial) -> Figures:
+def publish(how: str, batch: int, publishers: int, trial: Trial) -> Figures:
     servers = trial.kept(Servers)
     queue = trial.queue(servers)
     with servers.metered() as usage:
-        result = queue.load("publish", batch=batch, size=size, publishers=publishers, warm_up=WARM_UP_S,
+        result = queue.load("publish", batch=batch, size=VALUE_BYTES, publishers=publishers, warm_up=WARM_UP_S,
                             seconds=trial.seconds)
     queue.check_stored()
-    yield f"messages {rate_name}/s", result["messages"] / result["seconds"]
-    yield f"publish {name}: CPU, µs", 1e6 * usage.cpu_seconds / result["confirmed"]
-    yield f"publish {name}: disk bytes per byte", usage.written_bytes / result["confirmed"] / size
+    yield f"messages published {how}/s", result["messages"] / result["seconds"]
+    yield f"publish {how}: CPU, µs", 1e6 * usage.cpu_seconds / result["confirmed"]
+    yield f"publish {how}: disk bytes per byte", usage.written_bytes / result["confirmed"] / VALUE_BYTES
     if batch > 1:
         yield "memory of a server with a backlog, MiB", servers.memory_mib()
 
@@ -99,14 +99,8 @@ def publish_while_keys_expire(trial: Trial) -> Figures:
 ROWS = [tails.row("delivery", delivery, PEERS),
         Row("receive_1", functools.partial(receive, "singly", 1, 64), PEERS, seconds=3),
         Row("receive_100", functools.partial(receive, "by 100", 100, 8), PEERS, seconds=3),
-        Row("publish_1", functools.partial(publish, "published singly", "singly", 1, VALUE_BYTES, 64), PEERS,
-            seconds=5),
-        Row("publish_100", functools.partial(publish, "published by 100", "by 100", 100, VALUE_BYTES, 8), PEERS,
-            seconds=5),
-        Row("publish_4k", functools.partial(publish, "of 4 KiB published", "4 KiB", 1, 4096, 32), PEERS,
-            seconds=5),
-        Row("publish_64k", functools.partial(publish, "of 64 KiB published", "64 KiB", 1, 65536, 32), PEERS,
-            seconds=5),
+        Row("publish_1", functools.partial(publish, "singly", 1, 64), PEERS, seconds=5),
+        Row("publish_100", functools.partial(publish, "by 100", 100, 8), PEERS, seconds=5),
         Row("keyed_4k", functools.partial(publish_objects, "4 KiB", 4096, 32), PEERS, seconds=5),
         Row("keyed_64k", functools.partial(publish_objects, "64 KiB", 65536, 32), PEERS, seconds=5),
         Row("keyed_1", publish_while_keys_expire, PEERS, seconds=5, order=Order.CONSECUTIVE)]

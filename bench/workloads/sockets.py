@@ -6,7 +6,7 @@ import time
 
 from core import Failed, loads
 from core.belfry import CHECKPOINT_S
-from core.flags import AddFlag, positive, variable
+from core.flags import AddFlag, positive
 from core.trial import Figures, Row, Trial
 
 ACTIVE, SPARE_FILES = 10, 1000
@@ -14,7 +14,7 @@ SOCKETS_PER_ADDRESS = 5000  # one loopback address has too few ports for all
 
 
 def add_flags(add: AddFlag) -> None:
-    add("--sockets", type=positive, default=variable("SOCKETS", 100_000), metavar="N",
+    add("--sockets", type=positive, default=100_000, metavar="N",
         help="idle connections, as far as the limit on open files allows (%(default)s)")
 
 

@@ -3,12 +3,12 @@ import time
 
 from core import loads
 from core.belfry import CHECKPOINT_S
-from core.flags import AddFlag, positive, variable
+from core.flags import AddFlag, positive
 from core.trial import Figures, Row, Trial
 
 
 def add_flags(add: AddFlag) -> None:
-    add("--reminders", type=positive, default=variable("REMINDERS", 1_000_000), metavar="N", help="(%(default)s)")
+    add("--reminders", type=positive, default=1_000_000, metavar="N", help="(%(default)s)")
 
 
 def starts(trial: Trial) -> Figures:

@@ -1,13 +1,11 @@
-"""The CPU time of daily views at one size and at ten times that size, and of cold scans compared with warm ones.
+"""The CPU time of daily views at one size and at ten times that size.
 
-Each cost is the node's CPU time for a request, in all its threads; the median of five samples. For `views_cold`, TMPDIR
-must be on a disk."""
+Each cost is the node's CPU time for a request, in all its threads; the median of five samples."""
 import functools
 import statistics
 import time
 from collections.abc import Callable, Iterator
 
-from core.belfry import Belfry
 from core.servers import cpu_seconds
 from core.trial import Figures, Row, Trial
 from harness import Client, Node, wait
@@ -100,34 +98,6 @@ def growth(views: Callable[[Node, int], Costs], trial: Trial) -> Figures:
         yield name + " @ growth", large / small
 
 
-# ---- cold scans ----
-
-def restart_cold(cluster: Belfry) -> None:
-    cluster.cluster.stop(0)
-    cluster.evict_state()
-    cluster.cluster.start()
-    cluster.evict_state()
-    wait("the state is cold (TMPDIR must be on a disk)",
-         lambda: cluster.nodes[0].metric("belfry_state_partly_on_disk") == 1)
-
-
-def cold_scans(trial: Trial) -> Figures:
-    with trial.started(trial.belfry(1, "--workers", "1")) as cluster:
-        node = cluster.nodes[0]
-        user = node.signup("ada")
-        remind(user, 5000)
-        for path in ("/reminders?q=zebra", "/reminders?due_before=2000-01-01T00:00:00Z"):
-            costs = []
-            for _ in range(SAMPLES):
-                restart_cold(cluster)
-                user.close()
-                get(user, "/users/me")
-                costs.append(cost(node, lambda: get(user, path)))
-            yield f"scan {path} of 5,000 @ cold, ms", statistics.median(costs)
-            yield f"scan {path} of 5,000 @ warm, ms", view_cost(node, user, path)
-
-
 ROWS = [Row("views_reminders", functools.partial(growth, history), rounds=1, seconds=0),
         Row("views_conversations", functools.partial(growth, conversations), rounds=1, seconds=0),
-        Row("views_queue", functools.partial(growth, blocked_key), rounds=1, seconds=0),
-        Row("views_cold", cold_scans, rounds=1, seconds=0)]
+        Row("views_queue", functools.partial(growth, blocked_key), rounds=1, seconds=0)]

@@ -10,7 +10,7 @@ import signal
 import time
 
 from core import loads, tails
-from core.flags import AddFlag, natural, variable
+from core.flags import AddFlag, natural
 from core.requests import VALUE_BYTES
 from core.servers import Store, Usage, check_stored
 from core.trial import Figures, Order, Row, Trial
@@ -28,7 +28,7 @@ WRITERS, RETRY_MS, FAULT_AT_S, WRITING_S = 16, 100, 0.5, 1.5
 
 
 def add_flags(add: AddFlag) -> None:
-    add("--kills", type=natural, default=variable("KILLS", 1), metavar="N", help="in each round (%(default)s)")
+    add("--kills", type=natural, default=1, metavar="N", help="in each round (%(default)s)")
 
 
 def generate(trial: Trial, store: Store, routes: loads.Routes, seconds: int, clients: int = loads.CONNECTIONS,
@@ -154,22 +154,21 @@ def write_alone(trial: Trial) -> Figures:
     yield "durable writes of a single node/s", counted_load(trial, store, {store.ports[0]: store.writes()})[0].rate
 
 
-def few_clients(where: str, count: int, trial: Trial) -> Figures:
-    store = trial.kept(Store, count)
-    routes = (count > 1 and store.writes_by_leader()) or loads.spread(store.ports, store.writes())
+def few_clients(trial: Trial) -> Figures:
+    store = trial.kept(Store, 1)
+    routes = loads.spread(store.ports, store.writes())
     for clients in 1, 4, 10:
         result, _ = counted_load(trial, store, routes, clients)
-        yield f"{where}, {clients} client{'s' * (clients > 1)}: writes/s", result.rate
+        yield f"one node, {clients} client{'s' * (clients > 1)}: writes/s", result.rate
 
 
 # The failovers come before the loads, since a node takes the longer to start the more it stores.
 ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], seconds=3),
-        Row("few_alone", functools.partial(few_clients, "one node", 1), [Postgresql, Valkey], seconds=2),
+        Row("few_alone", few_clients, [Postgresql, Valkey], seconds=2),
         Row("failover", functools.partial(failover, "after kill -9", signal.SIGKILL), [QuickEtcd], FAILOVERS, 0),
         Row("frozen", functools.partial(failover, "with a frozen node", signal.SIGSTOP), [QuickEtcd], FAILOVERS, 0),
         Row("read", read, CLUSTERS, seconds=3),
         tails.row("write_latency", write_latency, CLUSTERS),
-        Row("few", functools.partial(few_clients, "three nodes with hints", 3), CLUSTERS, seconds=2),
         Row("write", write, CLUSTERS, seconds=5),
         Row("write_keyed", write_keyed, [Postgresql], rounds=1, seconds=KEYED_S, order=Order.CONSECUTIVE),
         Row("dated_latency", dated_latency, [Postgresql], rounds=1, seconds=TWO_FLUSHES_S, order=Order.CONSECUTIVE)]

@@ -8,7 +8,7 @@ from belfry import BINARY
 from harness.settings import ROOT
 
 sys.path.append(str(ROOT / "bench"))
-from core import Failed, command, headline, publish, report, results, servers, sizes, tails
+from core import Failed, command, headline, publish, report, results, servers, session, sizes, tails
 from core.peers import Peer
 from core.results import Measured
 from core.session import Session
@@ -63,6 +63,7 @@ def test_a_tail_is_that_of_all_slices_without_the_warm_up(tmp_path):
     assert [row.median(f"wait: p{percent}, ms", "belfry") for percent in (50, 99, 99.9)] == [1, 50, 80]
     assert row.median("wait: the disk's longest sync, ms", "belfry") > 0
     assert report.rounds(row) == "5 × 12 s"
+    assert "| wait: p99, ms | 50 (1–80) |" in report.markdown([row])
 
 
 def test_consecutive_rounds_finish_one_system_first(tmp_path):
@@ -173,6 +174,18 @@ def test_the_fastest_of_a_latency_is_the_lowest():
     assert headline.cells(headline.Line("ms", "wait, ms"), [row]) == ["ms", "3.8", "RabbitMQ 17", "**NATS 3.1**"]
 
 
+def test_a_headline_has_the_range_of_rounds_that_differ_by_over_a_fifth():
+    row = measured("things/s", belfry=[260, 330, 390], etcd=[100, 110, 119])
+    assert headline.cells(headline.Line("a", "things/s"), [row]) == ["a", "330 (260–390)", "etcd 110", ""]
+
+
+def test_the_pages_have_the_worst_steal_time_of_a_row(tmp_path, monkeypatch):
+    monkeypatch.setattr(session, "processor_ticks", iter([(10, 1000), (40, 1200)]).__next__)
+    (row,) = run(tmp_path, [Row("a", lambda _: [("things/s", 1)], rounds=1)])
+    stolen = dataclasses.replace(ROWS["new"], steal_percent=row.steal_percent)
+    assert "at most 15.0 % steal time" in " ".join(publish.files(PAGES, ROWS | {"new": stolen})["page"].split())
+
+
 def test_a_page_states_a_shortfall_once_and_one_round_to_two_digits():
     row = measured("things/s", workload="new", belfry=[1234.5])
     row.shortfalls = ["It is slow: a", "It is slow: b", "It is slow: a"]
@@ -240,15 +253,3 @@ def test_a_write_that_is_not_stored_fails_its_round(monkeypatch):
 def test_a_command_has_the_flags_of_its_workload():
     _, options = command.parse("get scale --nodes 3,9 --plot x.svg --resume".split())
     assert options.commands == {"get": "bench/run get", "scale": "bench/run scale --nodes 3,9"}
-
-
-@pytest.mark.parametrize("line", [
-    "", "ratios", "get writes", "get_through queue sign_ups sign_up_load sockets records starts sizes cold", "nodes",
-    "scale --nodes 3,9 --works writes --quota 0.1 --seconds 4",
-    "scale --nodes 3 --rounds 5 --binary BINARY --binary BINARY"])
-def test_command_lines_of_releases_are_accepted(line, monkeypatch):
-    for name, value in {"SECONDS_EACH": "3", "SHARE": "0.5", "DISK": "3000,125", "NEIGHBOUR": "1"}.items():
-        monkeypatch.setenv(name, value)
-    modules, options = command.parse([word.replace("BINARY", BINARY) for word in line.split()])
-    assert modules and (options.share, options.disk, options.neighbour) == (0.5, [3000, 125], True)
-    assert options.seconds == (4 if "--seconds" in line else 3)

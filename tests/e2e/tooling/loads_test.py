@@ -16,10 +16,10 @@ pytestmark = [pytest.mark.release, pytest.mark.needs("time"), pytest.mark.real_t
 @pytest.fixture
 def bench(tmp_path):
     """Runs bench/run, and returns its saved rows and its report."""
-    def run(*arguments, **environment):
+    def run(*arguments):
         results = tmp_path / "results.json"
         done = subprocess.run([ROOT / "bench/run", *arguments, "--results", results], capture_output=True, text=True,
-                              env={**os.environ, "BELFRY": os.path.abspath(BINARY), **environment})
+                              env={**os.environ, "BELFRY": os.path.abspath(BINARY)})
         assert done.returncode == 0, done.stderr + done.stdout
         return json.loads(results.read_text()), done.stdout
     return run
@@ -99,9 +99,8 @@ def test_the_realistic_load_gives_sizes(bench):
 @pytest.mark.soak
 @pytest.mark.disk
 def test_two_binaries_give_a_figure_for_each_target(bench):
-    """The sizes are set as in release 0.2.0."""
     _, report = bench("get", "writes", "queue", "cores", "checkpoint", "--against", BINARY, "--no-wrap",
-                      "--age-seconds=0", "--dated-accounts=100", ROUNDS="1", SECONDS_EACH="1", KINDS="belfry")
+                      "--age-seconds=0", "--dated-accounts=100", "--rounds=1", "--seconds=1", "--systems=belfry")
     judged = report.split("## Targets")[1].splitlines()[4:]
     for figure in "one node, 4 clients", "frozen node", "64 KiB published", "GETs/s", "a date and a key", "p99":
         assert any(figure in line and "| belfry 0." in line for line in judged), report
