@@ -188,6 +188,7 @@ enum {
     EMAIL_KEY_SINCE = 9,        /* actors/auth/email_key.h */
     RECOVERY_RULES_SINCE = 9,   /* claims keep a verification link from setting a password; a sign-up is recorded */
     INVITED_SINCE = 9,          /* a new account can be invited, have claims, or only want its address */
+    MOVE_RELAY_SINCE = 9,       /* a move waits while the relay is behind */
     CLAIMS_ETAG_SINCE = 9,      /* a change of an account's claims obeys If-Match */
 };
 

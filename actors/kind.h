@@ -181,6 +181,7 @@ struct parcel_type {
      * after, as every reducer. Nobody is there to be told of a refusal: the parcel is dropped, unless it is sent back.
      */
     enum err (*take)(struct command_context *ctx, struct id account, struct bytes data);
+    bool is_light; /* `take` writes a few rows and sends one parcel at most, so a command takes more of them */
 };
 
 /* What the owner of an account takes along of what a kind holds about him: GET /v1/users/me/export. */
@@ -261,8 +262,8 @@ struct alarm_in {
      * at once. Else how many alarms are at work on this node, who are to leave time to others between them. This shares
      * the CPU; the disk is shared by struct op_background, whatever this says. */
     unsigned others;
-    /* The procedure sets it when it knows that more is due already: it is run again at the next tick, and the time is
-     * not asked, which waits for what was done to be readable. Else untouched. */
+    /* The procedure sets it when it has made progress, and more is due already. The next run then follows as soon as
+     * other clients allow (node/exec/background/alarms.h), without a look at the due time. Else untouched. */
     bool *more;
 };
 
