@@ -177,6 +177,9 @@ enum {
     RESULT_WAITS_SINCE = 9,     /* a child's result stays while its parent waits */
     RETURNED_KEPT_SINCE = 9,    /* undeliverable dead letters have no limit of their own */
     KEY_GRACE_SINCE = 9,        /* a lower dedup_window_ms does not end the keys of retries */
+    CONCURRENCY_SINCE = 9,      /* a topic's webhook says how many requests may be open */
+    SCHEDULE_COUNT_SINCE = 9,   /* a topic's number of schedules is stored */
+    SEARCH_CONTENT_SINCE = 9,   /* a search block says which messages have a link, a file or an image */
     GROUP_START_SINCE = 9,      /* a receive creates no group that would repeat finished jobs */
     TENANT_CHILD_SINCE = 9,     /* a full tenant's child is stored as a dead letter */
     BACKUP_LEDGER_SINCE = 9,    /* actors/system/backup_records.h */
