@@ -341,7 +341,7 @@ const struct flag config_flags[] = {
     NUMBER("scrub-interval-s", RECOVERY, scrub_interval_s, 0, 31536000, 86400,
            "time between the starts of two scrub passes, which verify the state and all files; 0: only on request"),
     NUMBER("scrub-rate-mib", RECOVERY, scrub_rate_mib, 1, 65536, 16, "MiB per second that the scrub reads at most"),
-    SWITCH("print-config", FILES, print_config, "print the effective settings as a config file, and exit",
+    SWITCH("print-config", FILES, print_config, "print the settings, with defaults as comments, and exit",
            .is_action = true),
     SWITCH("example-config", FILES, example_config, "print a config file that explains every setting, and exit",
            .is_action = true),

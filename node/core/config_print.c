@@ -34,12 +34,16 @@ void config_print(const struct config *config, struct buf *out)
         if (flag->is_action || is_unused_switch(config, flag)) {
             continue;
         }
+        /* A default is a comment. As a line it would count as chosen, and outlast a release that corrects it. */
+        const char *prefix = config_is_set(config, flag->name) ? "" : "#";
+        buf_add_str(out, flag->type == FLAG_LIST ? "" : prefix);
         switch (flag->type) {
         case FLAG_NUMBER: buf_printf(out, "%s = %lld\n", flag->name, (long long)*(const int64_t *)value); break;
         case FLAG_SWITCH: print_text(flag, *(const bool *)value ? "true" : "false", out); break;
         case FLAG_TEXT: print_text(flag, value, out); break;
         case FLAG_LIST:
             for (unsigned at = 0; at < config->listen_len; at++) {
+                buf_add_str(out, prefix);
                 print_text(flag, config->listen[at], out);
             }
             break;

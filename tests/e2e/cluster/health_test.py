@@ -151,5 +151,5 @@ def test_a_leader_whose_checkpoint_fails_hands_over(three):
 ])
 def test_an_explicit_replace_after_also_moves_data(flags, votes_s, data_s):
     printed = belfry("serve", *flags.split(), "--print-config").stdout
-    found = dict(re.findall(r"^(replace|move)-after-s\W+(\d+)$", printed, re.M))
+    found = dict(re.findall(r"^#?(replace|move)-after-s\W+(\d+)$", printed, re.M))
     assert found == {"replace": str(votes_s), "move": str(data_s)}

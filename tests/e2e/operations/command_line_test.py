@@ -41,7 +41,7 @@ def test_the_overview_has_each_noun_once():
 @pytest.mark.generated
 def test_the_full_help_has_each_setting_once_and_the_common_ones_first():
     common, every = ([flag for flag, _ in OPTION.findall(succeeds("serve", how))] for how in ("--help", "--help-all"))
-    printed = {"--" + line.split()[0] for line in succeeds("serve", "--print-config").splitlines()}
+    printed = {"--" + line.lstrip("#").split()[0] for line in succeeds("serve", "--print-config").splitlines()}
     assert every[:len(common)] == common and len(set(every)) == len(every) and printed <= set(every)
     assert "--secret-file" in common and not {"--sync-gap-us", "--log-segment-kib"} & set(common)
 

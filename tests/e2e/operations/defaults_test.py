@@ -1,5 +1,6 @@
 """Printed config files, and the warning about choices. config_text_test.c reads back every setting."""
 import contextlib
+import os
 import re
 
 from belfry import Node
@@ -17,6 +18,16 @@ def test_a_printed_file_keeps_a_node_private(tmp_path):
     with contextlib.closing(Node("--partitions", "1", "--config", str(tmp_path / "conf"))) as node:
         node.start().signup("ada")
         assert node.client().get("/v1/users/ada").status == 401
+
+
+def test_a_printed_file_sets_only_what_was_chosen(tmp_path):
+    """Otherwise a default would outlast the release that corrects it."""
+    env = {name: value for name, value in os.environ.items() if not name.startswith("BELFRY_")}
+    text = succeeds("serve", "--signup", "open", "--replace-after-s", "7", "--print-config", env=env)
+    assert set(re.findall(r"^[^#].*", text, re.M)) == {"signup = open", "replace-after-s = 7"}
+    assert {"#topic-creators = bots", "#move-after-s = 7", "#listen = 127.0.0.1:8080"} <= set(text.splitlines())
+    (tmp_path / "conf").write_text(text)
+    assert succeeds("serve", "--config", tmp_path / "conf", "--print-config", env=env) == text
 
 
 def test_the_example_file_has_every_setting_and_sets_none():

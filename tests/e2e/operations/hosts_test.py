@@ -190,7 +190,7 @@ def test_the_default_workers_leave_files_for_clients():
     def workers(files, *flags):
         text = succeeds("serve", "--print-config", *flags, prefix=["env", "-u", "BELFRY_WORKERS", "CORES=64"],
                         preexec_fn=limit_files(files))
-        return int(re.search(r"^workers = (\d+)", text, re.M)[1])
+        return int(re.search(r"^#?workers = (\d+)", text, re.M)[1])
     assert (workers(1024), workers(4096), workers(1024, "--workers", "63")) == (25, 63, 63)
 
 

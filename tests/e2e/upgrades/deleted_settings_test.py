@@ -31,7 +31,7 @@ def test_a_variable_is_ignored_with_the_step():
     variables = {"BELFRY_" + name.upper().replace("-", "_"): value for name, value in DELETED.items()}
     done = belfry("serve", "--print-config", env=os.environ | variables, status=0)
     assert variables.keys() <= {word for line in lines_with_the_step(done) for word in line.split()}
-    assert "\ncheckpoint-interval-ms = 2000\n" in done.stdout
+    assert "\n#checkpoint-interval-ms = 2000\n" in done.stdout
 
 
 @pytest.mark.needs("history")
