@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/auxv.h>
 #include <unistd.h>
 
 #include "actors/versions.h"
@@ -230,7 +231,12 @@ void rejoin_restart(void)
         arguments[count++] = text + at;
     }
     executable_path(binary);
+    /* The path as it was given, since an upgrade may have pointed a symbolic link in it at another release. */
+    const char *started_as = (const char *)getauxval(AT_EXECFN);
     if (count > 0) {
+        if (started_as != NULL && strcmp(started_as, "/proc/self/exe") != 0) {
+            (void)execv(started_as, arguments);
+        }
         (void)execv(binary, arguments);
         (void)execv("/proc/self/exe", arguments); /* nothing is there that could run: the same release goes on */
     }
