@@ -53,7 +53,9 @@ static void check_data(struct flight *flight)
     if (flight->refused->len > before) {
         return;
     }
-    if (volume_check_access(data, why, sizeof why) != OK) {
+    bool is_disposable = flight->config->read_only; /* a restored copy, which is deleted after use */
+    if (volume_check_access(data, why, sizeof why) != OK ||
+        (!is_disposable && volume_check_local(data, why, sizeof why) != OK)) {
         config_refuse(flight->config, flight->refused, "data", "%s", why);
     } else if (sealed_read_own(data, &own) == ERR_FORBIDDEN) {
         sealed_explain_own(data, ERR_FORBIDDEN, why, sizeof why);

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "node/core/sealed.h"
@@ -101,6 +103,44 @@ enum err volume_check_access(const char *data, char *out_why, size_t why_cap)
         disk_path(data, node_entries[i].name, path);
         TRY(check_path(data, path, node_entries[i].access, out_why, why_cap));
         TRY(node_entries[i].has_data_files ? check_files(data, path, out_why, why_cap) : OK);
+    }
+    return OK;
+}
+
+/* ---- the file system ---- */
+
+/* Returns NULL for any other file system. 9p and FUSE are not named, since sandboxes show local disks as those. */
+static const char *network_file_system(const char *path)
+{
+    struct statfs info;
+    switch (statfs(path, &info) == 0 ? (uint32_t)info.f_type : 0) {
+    case NFS_SUPER_MAGIC: return "NFS";
+    case SMB_SUPER_MAGIC:
+    case 0xFE534D42:               /* SMB2_SUPER_MAGIC and */
+    case 0xFF534D42: return "SMB"; /* CIFS_SUPER_MAGIC, which headers before Linux 5.17 lack */
+    default: return NULL;
+    }
+}
+
+enum err volume_check_local(const char *data, char *out_why, size_t why_cap)
+{
+    char paths[3][PATH_MAX];
+    disk_path(data, "state", paths[1]);
+    disk_path(data, "log", paths[2]);
+    if (access(data, F_OK) == 0) {
+        (void)snprintf(paths[0], PATH_MAX, "%s", data);
+    } else {
+        writable_path_parent(data, paths[0]);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        const char *name = network_file_system(paths[i]);
+        if (name != NULL) {
+            (void)snprintf(out_why, why_cap,
+                           "'%.200s' is on %s, where the state file can be corrupted: move the data directory to a "
+                           "local disk or a network block device",
+                           paths[i], name);
+            return ERR_CONFLICT;
+        }
     }
     return OK;
 }

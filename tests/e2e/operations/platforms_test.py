@@ -1,4 +1,5 @@
-"""Unusual machines: another page size, little address space, and a system on which tools/deps cannot install."""
+"""Unusual machines: another page size, a network file system, little address space, a linked program, and a
+system on which tools/deps cannot install."""
 import contextlib
 import os
 import re
@@ -11,7 +12,7 @@ from harness import preload, wait
 from harness.cli import belfry, operate
 from harness.client import expect
 from harness.node import Node
-from harness.settings import ROOT
+from harness.settings import BINARY, ROOT
 
 pytestmark = pytest.mark.release
 
@@ -23,16 +24,73 @@ long sysconf(int name)
     return name == _SC_PAGESIZE ? 16384 : ((long (*)(int))dlsym(RTLD_NEXT, "sysconf"))(name);
 }
 """
+STATFS = """
+#include <dlfcn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/vfs.h>
+int statfs(const char *path, struct statfs *out)
+{
+    char real[4096];
+    int result = ((int (*)(const char *, struct statfs *))dlsym(RTLD_NEXT, "statfs"))(path, out);
+    if (result == 0 && realpath(path, real) != NULL && strstr(real, "/mounted") != NULL) {
+        out->f_type = strtol(getenv("MAGIC"), NULL, 16);
+    }
+    return result;
+}
+"""
 SERVE = ["serve", "--listen", "127.0.0.1:0", "--peer-listen", "127.0.0.1:0"]
+
+
+def preloading(source, tmp_path_factory):
+    shim = tmp_path_factory.mktemp("shim") / "shim.so"
+    subprocess.run(["gcc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-xc", "-", "-o", shim], input=source.encode(),
+                   check=True)
+    return {**os.environ, "LD_PRELOAD": preload.checked(shim)}
 
 
 @pytest.fixture(scope="module")
 def large_pages(tmp_path_factory):
     """The environment of a process to which the C library reports pages of 16 KiB."""
-    shim = tmp_path_factory.mktemp("shim") / "sysconf.so"
-    subprocess.run(["gcc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-xc", "-", "-o", shim], input=SYSCONF.encode(),
-                   check=True)
-    return {**os.environ, "LD_PRELOAD": preload.checked(shim)}
+    return preloading(SYSCONF, tmp_path_factory)
+
+
+@pytest.fixture(scope="module")
+def share(tmp_path_factory):
+    """The environment of a process for which a folder `mounted` has the file system of the variable MAGIC."""
+    return preloading(STATFS, tmp_path_factory)
+
+
+@pytest.mark.needs("gcc")
+@pytest.mark.parametrize("magic, name", [("6969", "NFS"), ("ff534d42", "SMB"), ("fe534d42", "SMB")])
+def test_data_on_a_network_file_system_is_refused(share, tmp_path, magic, name):
+    def serve(data, *flags):
+        return belfry(*SERVE, "--data", data, *flags, cwd=tmp_path, env=share | {"MAGIC": magic})
+    (tmp_path / "mounted").mkdir()
+    (tmp_path / "linked").mkdir()
+    (tmp_path / "linked/state").symlink_to("../mounted")
+    for data in "mounted", "mounted/new", "linked":
+        for flags in ["--check-config"], []:
+            done = serve(data, *flags)
+            assert done.returncode == 1 and f"is on {name}" in done.stderr, done
+    assert os.listdir(tmp_path / "mounted") == []
+    assert serve("local", "--check-config").returncode == 0
+
+
+def test_a_restart_follows_a_link_to_the_new_release(tmp_path):
+    """As in an upgrade from a tarball."""
+    for release in "old", "new":
+        (tmp_path / release).mkdir()
+        shutil.copy(BINARY, tmp_path / release / "belfry")
+    (tmp_path / "current").symlink_to("old")
+    with contextlib.closing(Node("--partitions", "1")) as node:
+        node.binary = str(tmp_path / "current/belfry")
+        node.start()
+        for release in "new", "old":
+            (tmp_path / "current").unlink()
+            (tmp_path / "current").symlink_to(release)
+            operate(node, "restart", "--all")
+            assert os.path.samefile(f"/proc/{node.process.pid}/exe", tmp_path / release / "belfry")
 
 
 @pytest.mark.needs("gcc")
