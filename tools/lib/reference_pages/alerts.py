@@ -42,6 +42,7 @@ RUNBOOKS = {
     "reference/jobs.md#dead-letters": "DeadLetters",
     "reference/schedules.md": "ScheduleBlocked ScheduleFailing SchedulesLate",
     "reference/facade-applications.md#the-chat-pipeline": "ChatPipelineBroken",
+    "reference/event-route.md#the-topic": "EventRouteStuck",
     "reference/push.md#for-operators": "PushRefused",
 }
 # A description's reference to a page, which the table shows as a link instead.

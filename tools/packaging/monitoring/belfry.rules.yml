@@ -301,6 +301,13 @@ groups:
         annotations:
           summary: "A schedule cannot publish, or has dropped occurrences."
           description: "The log of {{ $labels.instance }} names it. belfry topics schedules TOPIC shows the reason."
+      - alert: BelfryEventRouteStuck
+        expr: "belfry_routed_events_waiting > 0"
+        for: 15m
+        labels: {severity: warn}
+        annotations:
+          summary: "Events wait for the topic of the event route, and may be dropped."
+          description: "belfry events shows what is wrong with the topic."
       - alert: BelfrySchedulesLate
         expr: "belfry_schedule_late_seconds > 30"
         for: 2m

@@ -288,6 +288,15 @@ tests:
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 8m, exp_samples: [
           {labels: '{alertname="BelfryScheduleBlocked"}', value: 1}, {labels: '{alertname="BelfryScheduleFailing"}', value: 2},
           {labels: '{alertname="BelfrySchedulesLate"}', value: 1}, {labels: '{alertname="BelfryChatPipelineBroken"}', value: 1}]}
+  - name: routed events wait; a short wait is no alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="belfry", instance="a"}', values: '1x30'}
+      - {series: 'belfry_routed_events_waiting{instance="stuck"}', values: '0x2 3x27'}
+      - {series: 'belfry_routed_events_waiting{instance="busy"}', values: '0x19 50x3 0 50x5'}
+    promql_expr_test:
+      - {expr: 'count by (instance) (ALERTS{alertname="BelfryEventRouteStuck", alertstate="firing"})', eval_time: 27m, exp_samples: [
+          {labels: '{instance="stuck"}', value: 1}]}
   - name: emails wait, or all are abandoned; one mistyped address is no alert, nor are several among others
     interval: 1m
     input_series:
