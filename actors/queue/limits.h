@@ -60,7 +60,6 @@
 #define LIMIT_DESTINATIONS 16          /* topics that a message goes on to: 422 */
 #define LIMIT_RETURNED 10000           /* of a group, before RETURNED_KEPT_SINCE (rows/returned.h) */
 #define LIMIT_SLIPS 100                /* messages that go on with one command */
-#define LIMIT_WEBHOOK_POSTS 10         /* of one webhook at the same time */
 #define LIMIT_WEBHOOK_LEASE_MS 20000LL /* longer than LIMIT_POST_MS, and what belongs to it */
 #define LIMIT_GROUP_LIMIT 1000000000   /* the largest max_in_flight and rate_limit: 422 */
 #define LIMIT_RATE_WINDOW_MIN_MS 100

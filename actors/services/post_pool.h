@@ -10,14 +10,15 @@
 
 #include "actors/services/posts.h"
 
-enum { POST_POOL_SLOTS = 10 };
 enum post_slot_state { POST_SLOT_FREE, POST_SLOT_RUNNING, POST_SLOT_ENDED /* until the job frees it */ };
 struct post_slot {
     enum post_slot_state state;
     struct webhook_post result; /* only its outputs are valid */
+    void *data;                 /* the job's own; zeroed at first */
 };
 struct post_pool {
-    struct post_slot slots[POST_POOL_SLOTS];
+    struct post_slot **slots; /* a slot keeps its address while the pool grows */
+    size_t len;
     void *data; /* the job's own; zeroed at first */
 };
 
@@ -27,7 +28,7 @@ enum {
     SERVICE_POST_AWAIT = SERVICE_ID('p', 'a', 'w', 'a')
 };
 struct post_pool_request {
-    size_t data_size;
+    size_t slots, data_size, slot_data_size;
     struct post_pool *pool;
 };
 struct post_start_request {
@@ -35,10 +36,11 @@ struct post_start_request {
     const struct webhook_post *post;
 };
 
-/* Returns the job's pool, which the first call creates. */
-static inline struct post_pool *procedure_post_pool(struct procedure *p, size_t data_size)
+/* Returns the job's pool, which the first call creates. It grows to so many slots, and never shrinks. */
+static inline struct post_pool *procedure_post_pool(struct procedure *p, size_t slots, size_t data_size,
+                                                    size_t slot_data_size)
 {
-    struct post_pool_request request = {.data_size = data_size};
+    struct post_pool_request request = {.slots = slots, .data_size = data_size, .slot_data_size = slot_data_size};
     procedure_ask(p, SERVICE_POST_POOL, &request);
     return request.pool;
 }
@@ -56,8 +58,8 @@ static inline void procedure_post_await(struct procedure *p)
 static inline unsigned post_pool_count(const struct post_pool *pool, enum post_slot_state state)
 {
     unsigned count = 0;
-    for (size_t i = 0; i < POST_POOL_SLOTS; i++) {
-        count += pool->slots[i].state == state;
+    for (size_t i = 0; i < pool->len; i++) {
+        count += pool->slots[i]->state == state;
     }
     return count;
 }

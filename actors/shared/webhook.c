@@ -20,6 +20,7 @@ const struct field webhook_fields[] = {
     {FIELD_AT(TYPE_ID, 13, webhook, put_by, FIELD_HIDDEN), .since = PUT_BY_SINCE},
     {FIELD_AT(TYPE_BOOL, 14, webhook, retry_after_per_tenant, 0), .since = JOB_PROGRESS_SINCE},
     {FIELD_AT(TYPE_INT, 15, webhook, backoff_until, FIELD_HIDDEN), .max = INT64_MAX, .since = JOB_PROGRESS_SINCE},
+    WEBHOOK_CONCURRENCY_FIELD(16, webhook),
     FIELDS_NAMED("Webhook")};
 
 const struct field webhook_ask_fields[] = {
@@ -37,6 +38,7 @@ const struct field webhook_ask_fields[] = {
     {FIELD_AT(TYPE_BOOL, 12, webhook_ask, retry_after_per_tenant, 0), .since = JOB_PROGRESS_SINCE},
     {FIELD_AT(TYPE_INT, 13, webhook_ask, backoff_until, 0), .max = INT64_MAX, .since = JOB_PROGRESS_SINCE},
     {FIELD_AT(TYPE_INT, 14, webhook_ask, updated_at, 0), .max = INT64_MAX, .since = JOB_PROGRESS_SINCE},
+    WEBHOOK_CONCURRENCY_FIELD(15, webhook_ask),
     FIELDS_END};
 
 /* ---- rows ---- */
@@ -128,6 +130,9 @@ static void put(const struct command_context *ctx, const struct webhook_ask *in,
     }
     if (GIVEN(retry_after_per_tenant)) {
         SET(retry_after_per_tenant, in->retry_after_per_tenant);
+    }
+    if (GIVEN(concurrency)) {
+        SET(concurrency, in->concurrency);
     }
     SET(updated_at, ctx->wall_ms);
     CLEAR(backoff_until);

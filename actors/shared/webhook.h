@@ -13,6 +13,8 @@
 #define LIMIT_WEBHOOK_RETRY_DEFAULT_MS 5000LL
 #define LIMIT_WEBHOOK_BACKOFF_MS 30000LL                   /* a server that fails is asked at least so often */
 #define LIMIT_WEBHOOK_OVERLAP_MS (30LL * 24 * 3600 * 1000) /* a replaced secret may sign too for so long */
+#define LIMIT_WEBHOOK_CONCURRENCY 256                      /* open requests of a consumer group's webhook: 422 */
+#define LIMIT_WEBHOOK_CONCURRENCY_DEFAULT 10
 enum { WEBHOOK_LOOK_MS = 1000 /* while nothing is to be sent, the row is looked at so often: it may have changed */ };
 
 struct webhook {
@@ -31,9 +33,15 @@ struct webhook {
     struct id put_by;       /* not shown: who sent the last PUT; none for the operator. Since command version 3 */
     /* Of a consumer group's. */
     bool retry_after_per_tenant;
+    int64_t concurrency;   /* not set: LIMIT_WEBHOOK_CONCURRENCY_DEFAULT */
     int64_t backoff_until; /* by now_ms; the group shows it. It stays while the server is being probed */
 };
 extern const struct field webhook_fields[];
+#define WEBHOOK_CONCURRENCY_FIELD(tag, record)                                                       \
+    {                                                                                                \
+        FIELD_AT(TYPE_INT, tag, record, concurrency, 0), .min = 1, .max = LIMIT_WEBHOOK_CONCURRENCY, \
+                                                         .since = CONCURRENCY_SINCE                  \
+    }
 
 /* ---- changing one ---- */
 
@@ -57,6 +65,7 @@ struct webhook_ask {
     bool changes_secret;         /* PUT: also that of a webhook which is there */
     int64_t cursor;              /* SENT, and PUT for a new one */
     bool retry_after_per_tenant; /* PUT; unchanged if it is not given */
+    int64_t concurrency;         /* the same */
     int64_t backoff_until;       /* NOTE; if it is given, the failure is optional */
     int64_t updated_at;          /* NOTE and DISABLE; if it is given, they are ignored after another PUT */
 };

@@ -2,6 +2,7 @@
 
 #include <curl/curl.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "node/base/clock.h"
@@ -9,7 +10,7 @@
 #include "node/base/limits.h"
 #include "node/outbound/transfer.h"
 
-enum { IDLE_MS = 60000, KEPT_CONNECTIONS = 64 };
+enum { IDLE_MS = 60000, KEPT_CONNECTIONS_MIN = 64 };
 enum { BODY_MS = 2000 /* a response's body may take so long after its headers */, POLL_MS = 5 };
 /* Beyond LIMIT_POSTS there is a reserve for servers with few requests under way. So one server that hangs, however many
  * webhooks point to it, leaves room for the others. */
@@ -25,6 +26,7 @@ struct http_client {
     struct list sent;    /* posts under way; the thread's alone */
     struct list taken;   /* both, by taken_link */
     unsigned count;      /* of both */
+    unsigned count_max;  /* the highest count so far */
 };
 
 /* ---- one request; libcurl calls these on the thread ---- */
@@ -247,7 +249,10 @@ static bool begin_waiting(struct http_client *client)
     (void)pthread_mutex_lock(&client->mutex);
     list_splice(&fresh, &client->waiting);
     bool goes_on = !client->stopping;
+    /* Each request of a burst leaves its connection to one of the next burst. */
+    const long kept_connections = KEPT_CONNECTIONS_MIN + (long)client->count_max;
     (void)pthread_mutex_unlock(&client->mutex);
+    (void)curl_multi_setopt(client->multi, CURLMOPT_MAXCONNECTS, kept_connections);
     for (struct list *link = list_pop(&fresh); link != NULL; link = list_pop(&fresh)) {
         begin(client, container_of(link, struct http_post, link));
     }
@@ -288,7 +293,6 @@ static void open_multi(struct http_client *client)
     CHECK(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK);
     CURLM *multi = curl_multi_init();
     CHECK(multi != NULL);
-    (void)curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)KEPT_CONNECTIONS);
     (void)pthread_mutex_lock(&client->mutex);
     client->multi = multi;
     (void)pthread_mutex_unlock(&client->mutex);
@@ -392,6 +396,7 @@ bool http_client_send(struct http_client *client, struct http_post *post)
     bool taken = has_room(client, post->server);
     if (taken) {
         client->count++;
+        client->count_max = MAX(client->count_max, client->count);
         list_add_tail(&client->taken, &post->taken_link);
         list_add_tail(&client->waiting, &post->link);
         wake(client);

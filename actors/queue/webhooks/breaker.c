@@ -13,7 +13,7 @@ enum {
     REFUSAL_PAUSE_MAX_MS = 2000,
     NODE_BUSY_MS = 1000,
     SLOW_MS = 1000,
-    HANGING_RETRIES_MAX = POST_POOL_SLOTS / 2 /* the other slots are left to first attempts */
+    COUNTED_REQUESTS = 2 * BREAKER_FAILURES
 };
 
 static bool is_open(const struct circuit *circuit)
@@ -88,7 +88,7 @@ static void record_failure(struct breaker *breaker, const struct breaker_request
 }
 
 void breaker_record(struct breaker *breaker, const struct breaker_request *request, const struct webhook_post *result,
-                    int64_t now_ms)
+                    unsigned open, int64_t now_ms)
 {
     const int64_t asked_ms = result->unsent ? NODE_BUSY_MS : webhook_asked_ms(result);
     if (asked_ms > 0) {
@@ -100,6 +100,10 @@ void breaker_record(struct breaker *breaker, const struct breaker_request *reque
         return;
     }
     breaker->retries_hang |= now_ms - request->started_at >= SLOW_MS;
+    if (!request->is_probe && ++breaker->uncounted * COUNTED_REQUESTS < open) {
+        return;
+    }
+    breaker->uncounted = 0;
     const bool is_refusal = refuses_message(result->status);
     if (is_refusal && breaker->refused_len < BREAKER_REFUSALS) {
         add_refused(breaker, request->message);
@@ -108,32 +112,34 @@ void breaker_record(struct breaker *breaker, const struct breaker_request *reque
     }
 }
 
-struct breaker_permit breaker_permit(const struct breaker *breaker, const struct breaker_request *running, size_t len,
-                                     int64_t now_ms)
+void breaker_load_add(struct breaker_load *load, const struct breaker_request *request)
+{
+    load->requests++;
+    load->retries += request->is_retry;
+    load->first_attempt_probes += !request->is_retry && request->is_probe;
+}
+
+struct breaker_permit breaker_permit(const struct breaker *breaker, const struct breaker_load *load, int64_t now_ms)
 {
     const int64_t wait_ms = MAX(breaker->asked_until, breaker->first_attempts.probe_at) - now_ms;
-    unsigned first_attempt_probes = 0, retries = 0;
     if (wait_ms > 0) {
         return (struct breaker_permit){.wait_ms = wait_ms};
     }
-    for (size_t i = 0; i < len; i++) {
-        first_attempt_probes += !running[i].is_retry && running[i].is_probe;
-        retries += running[i].is_retry;
-    }
-    struct breaker_permit permit = {.requests = POST_POOL_SLOTS - (unsigned)len};
+    struct breaker_permit permit = {.requests = load->concurrency - MIN(load->requests, load->concurrency)};
     if (is_open(&breaker->first_attempts)) {
-        permit.requests = first_attempt_probes > 0 ? 0 : MIN(permit.requests, 1);
+        permit.requests = load->first_attempt_probes > 0 ? 0 : MIN(permit.requests, 1);
     }
     if (!is_open(&breaker->retries) && !breaker->retries_hang) {
         return permit;
     }
-    const unsigned retries_max = is_open(&breaker->retries) ? 1 : HANGING_RETRIES_MAX;
+    /* Retries that hang leave half of the slots to first attempts. */
+    const unsigned retries_max = is_open(&breaker->retries) ? 1 : MAX(load->concurrency / 2, 1);
     if (breaker->retries.probe_at > now_ms) {
         permit.retry_wait_ms = breaker->retries.probe_at - now_ms;
-    } else if (retries >= retries_max) {
+    } else if (load->retries >= retries_max) {
         permit.retry_wait_ms = breaker->retries_hang ? SLOW_MS : FIRST_PAUSE_MS;
     } else { /* all that it receives may be retries */
-        permit.requests = MIN(permit.requests, retries_max - retries);
+        permit.requests = MIN(permit.requests, retries_max - load->retries);
     }
     return permit;
 }

@@ -8,6 +8,9 @@
  * A status that blames the message is no failure, unless many different messages get one and none succeeds, as with a
  * wrong secret.
  *
+ * The thresholds suit ten open requests. Failures often end sooner than successes, so among a hundred, five would come
+ * before the first success whenever 5 % of the messages are bad. So a hundred count as ten: every tenth failure does.
+ *
  * Invariant: unless the server sends Retry-After, the failure of a retry never delays a first attempt. */
 #ifndef BELFRY_ACTORS_QUEUE_BREAKER_H
 #define BELFRY_ACTORS_QUEUE_BREAKER_H
@@ -32,6 +35,7 @@ struct breaker {
     int64_t asked_until;   /* by Retry-After, or because this node has too many requests */
     int64_t backoff_until; /* the end of the pause that is shown; 0 while both circuits are closed */
     bool retries_hang;     /* a request has failed slowly, and no retry has succeeded since */
+    unsigned uncounted;    /* failures since the last one that counted */
     unsigned refused_len;
     struct breaker_message refused[BREAKER_REFUSALS]; /* since the last success */
 };
@@ -44,16 +48,23 @@ struct breaker_request {
 };
 struct breaker_request breaker_start(const struct breaker *breaker, struct breaker_message message, bool is_retry,
                                      int64_t now_ms);
+/* `open` is the number of open requests, with this one. */
 void breaker_record(struct breaker *breaker, const struct breaker_request *request, const struct webhook_post *result,
-                    int64_t now_ms);
+                    unsigned open, int64_t now_ms);
+
+/* The requests that may be open, and those that are. */
+struct breaker_load {
+    unsigned concurrency;
+    unsigned requests, retries, first_attempt_probes;
+};
+void breaker_load_add(struct breaker_load *load, const struct breaker_request *request);
 
 struct breaker_permit {
     unsigned requests;     /* that may start now */
     int64_t wait_ms;       /* if none may: when that changes by itself; 0: when a request ends */
     int64_t retry_wait_ms; /* if not 0, only first attempts may start, and retries should wait so long */
 };
-struct breaker_permit breaker_permit(const struct breaker *breaker, const struct breaker_request *running, size_t len,
-                                     int64_t now_ms);
+struct breaker_permit breaker_permit(const struct breaker *breaker, const struct breaker_load *load, int64_t now_ms);
 /* The end of the back-off that the group shows; 0: none. It is in the past while a probe is due or running. */
 int64_t breaker_backoff_until(const struct breaker *breaker, int64_t now_ms);
 

@@ -14,6 +14,7 @@ const struct field webhook_in_fields[] = {
     FIELD_INT(5, webhook_in, retry_ms, 100, LIMIT_WEBHOOK_RETRY_MS, 0),
     FIELD_INT(6, webhook_in, overlap_ms, 0, LIMIT_WEBHOOK_OVERLAP_MS, 0),
     {FIELD_AT(TYPE_BOOL, 7, webhook_in, retry_after_per_tenant, 0), .since = JOB_PROGRESS_SINCE},
+    WEBHOOK_CONCURRENCY_FIELD(8, webhook_in),
     FIELDS_END};
 
 /* ---- rows ---- */
@@ -165,6 +166,9 @@ static enum err put_send(struct procedure *p)
     TRY(webhook_ask_put(p, in->url, in->secret, in->retry_ms, in->overlap_ms, &place, &st->ask, &st->secret));
     if (FIELD_HAS(webhook_in_fields, in, struct webhook_in, retry_after_per_tenant)) {
         ASK(retry_after_per_tenant, in->retry_after_per_tenant);
+    }
+    if (FIELD_HAS(webhook_in_fields, in, struct webhook_in, concurrency)) {
+        ASK(concurrency, in->concurrency);
     }
     procedure_command(p, KIND_QUEUE, QUEUE_DO_WEBHOOK, topic_address(p, &st->handle, 0), &st->ask, true);
     return OK;

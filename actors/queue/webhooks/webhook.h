@@ -29,7 +29,7 @@ enum err webhook_find_group_limit(struct rows *rows, const struct topic *topic, 
 struct webhook_in {
     struct fieldset set;
     struct bytes topic, group, url, secret;
-    int64_t retry_ms, overlap_ms;
+    int64_t retry_ms, overlap_ms, concurrency;
     bool retry_after_per_tenant;
 };
 extern const struct field webhook_in_fields[];
@@ -62,11 +62,11 @@ struct webhook_run {
     struct breaker_permit permit;
     struct webhook_attempt *attempts; /* that have ended, or that are about to start */
     size_t len, at;
-    struct receipt taken[POST_POOL_SLOTS]; /* not acknowledged yet; no request starts meanwhile, so they fit */
+    struct receipt *taken; /* not acknowledged yet; no request starts meanwhile, so they fit */
     size_t taken_len;
     int64_t ack_until_ms; /* the end of their retries */
     bool has_lingered, has_noted;
-    bool has_paused_tenant; /* of the attempt `at` */
+    bool has_paused_tenant; /* of the batch that begins at `at` */
 };
 extern const struct step put_webhook_steps[], get_webhook_steps[], delete_webhook_steps[], run_webhook_steps[];
 

@@ -31,7 +31,7 @@ enum {
     STEP_LINGERED
 };
 enum { GONE = 410, SAME_FAILURE_MS = 10000 /* the same failure is stored again only after this time */ };
-enum { ACK_RETRY_MS = 200, LEADERSHIP_POLL_MS = 100 };
+enum { ACK_RETRY_MS = 200, LEADERSHIP_POLL_MS = 100, REFUSAL_BATCHES = 10 };
 
 static struct webhook_run *run_of(struct procedure *p)
 {
@@ -131,7 +131,8 @@ static enum err begin(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
     run->pool = webhook_pool_open(p, &run->webhook);
-    run->attempts = arena_alloc(p->arena, POST_POOL_SLOTS * sizeof *run->attempts);
+    run->attempts = arena_alloc(p->arena, run->pool->len * sizeof *run->attempts);
+    run->taken = arena_alloc(p->arena, run->pool->len * sizeof *run->taken);
     procedure_watch(p, topic_watch_id(run->handle.name));
     return OK;
 }
@@ -343,8 +344,32 @@ static enum err lingered(struct procedure *p)
     return OK;
 }
 
-/* One after the other, those that the server has not taken. What could not be refused comes again when its lease ends.
- */
+static bool has_failed_alike(const struct webhook_attempt *a, const struct webhook_attempt *b)
+{
+    return a->post.status == b->post.status && a->post.why == b->post.why && a->post.unsent == b->post.unsent &&
+           a->post.retry_after_s == b->post.retry_after_s && a->number == b->number &&
+           a->pauses_tenant == b->pauses_tenant;
+}
+
+/* Moves attempts that can share the command of the attempt `at` behind it, and returns the batch's size. After a
+ * timeout, the leases have five seconds left, which a command for each of 256 messages would use up. A single command
+ * would bring all their retries at the same moment. */
+static size_t gather_alike(struct webhook_run *run)
+{
+    const size_t max = howmany(run->len, REFUSAL_BATCHES);
+    struct webhook_attempt *batch = &run->attempts[run->at];
+    size_t len = 1;
+    for (size_t i = 1; i < run->len - run->at && len < max; i++) {
+        if (has_failed_alike(batch, &batch[i])) {
+            const struct webhook_attempt other = batch[len];
+            batch[len++] = batch[i];
+            batch[i] = other;
+        }
+    }
+    return len;
+}
+
+/* In batches, those that the server has not taken. What could not be refused comes again when its lease ends. */
 static enum err refuse(struct procedure *p)
 {
     struct webhook_run *run = run_of(p);
@@ -355,8 +380,12 @@ static enum err refuse(struct procedure *p)
         return OK;
     }
     const struct webhook_attempt *attempt = &run->attempts[run->at];
-    struct settle_request request = {
-        .handle = &run->handle, .group = run->group, .receipts = &attempt->receipt, .len = 1};
+    const size_t len = gather_alike(run);
+    struct receipt *receipts = arena_alloc(p->arena, len * sizeof *receipts);
+    for (size_t i = 0; i < len; i++) {
+        receipts[i] = attempt[i].receipt;
+    }
+    struct settle_request request = {.handle = &run->handle, .group = run->group, .receipts = receipts, .len = len};
     if (attempt->pauses_tenant && !run->has_paused_tenant) {
         request.verb = SETTLE_TENANT_BACKOFF;
         request.ms = webhook_asked_ms(&attempt->post);
@@ -368,7 +397,7 @@ static enum err refuse(struct procedure *p)
         request.ms = webhook_retry_ms(p, &run->webhook, attempt->number, &attempt->post);
     }
     run->has_paused_tenant = request.verb == SETTLE_TENANT_BACKOFF;
-    run->at += !run->has_paused_tenant;
+    run->at += run->has_paused_tenant ? 0 : len;
     procedure_goto(p, STEP_REFUSE);
     return queue_settle(p, &run->settle, &request);
 }

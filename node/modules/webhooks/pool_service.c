@@ -11,20 +11,30 @@ struct attached_pool {
     struct post_pool pool;
     struct call *call; /* has the same address in each run */
     bool is_awaited;
-    struct pooled_post {
-        struct attached_pool *owner;
-        struct posts *running; /* or NULL */
-    } posts[POST_POOL_SLOTS];
 };
+struct pooled_post {
+    struct post_slot slot;
+    struct attached_pool *owner;
+    struct posts *running; /* or NULL */
+};
+
+static struct pooled_post *post_of(const struct attached_pool *owner, size_t slot)
+{
+    return container_of(owner->pool.slots[slot], struct pooled_post, slot);
+}
 
 static void free_pool(struct errand_attachment *attachment)
 {
     struct attached_pool *owner = container_of(attachment, struct attached_pool, attachment);
-    for (size_t i = 0; i < POST_POOL_SLOTS; i++) {
-        if (owner->posts[i].running != NULL) {
-            posts_abandon(owner->posts[i].running);
+    for (size_t i = 0; i < owner->pool.len; i++) {
+        struct pooled_post *post = post_of(owner, i);
+        if (post->running != NULL) {
+            posts_abandon(post->running);
         }
+        free(post->slot.data);
+        free(post);
     }
+    free(owner->pool.slots);
     free(owner->pool.data);
     free(owner);
 }
@@ -32,12 +42,27 @@ static void free_pool(struct errand_attachment *attachment)
 static bool is_busy(struct errand_attachment *attachment)
 {
     const struct attached_pool *owner = container_of(attachment, struct attached_pool, attachment);
-    return post_pool_count(&owner->pool, POST_SLOT_FREE) < POST_POOL_SLOTS;
+    return post_pool_count(&owner->pool, POST_SLOT_FREE) < owner->pool.len;
 }
 
 static struct attached_pool *pool_of(struct call *call)
 {
     return container_of(*errand_attachment_of(call), struct attached_pool, attachment);
+}
+
+static void grow(struct attached_pool *owner, const struct post_pool_request *request)
+{
+    struct post_pool *pool = &owner->pool;
+    if (request->slots <= pool->len) {
+        return;
+    }
+    pool->slots = mem_realloc(pool->slots, request->slots * sizeof(struct post_slot *));
+    while (pool->len < request->slots) {
+        struct pooled_post *post = mem_zalloc(sizeof *post);
+        post->owner = owner;
+        post->slot.data = mem_zalloc(request->slot_data_size);
+        pool->slots[pool->len++] = &post->slot;
+    }
 }
 
 void post_pool_serve(struct call *call, void *request)
@@ -51,6 +76,7 @@ void post_pool_serve(struct call *call, void *request)
         owner->call = call;
         *attachment = &owner->attachment;
     }
+    grow(pool_of(call), asked);
     asked->pool = &pool_of(call)->pool;
 }
 
@@ -59,7 +85,7 @@ static void on_ended(void *data)
     struct pooled_post *post = data;
     struct attached_pool *owner = post->owner;
     post->running = NULL;
-    owner->pool.slots[post - owner->posts].state = POST_SLOT_ENDED;
+    post->slot.state = POST_SLOT_ENDED;
     if (owner->is_awaited) {
         owner->is_awaited = false;
         call_resume(owner->call, OK);
@@ -72,12 +98,11 @@ static void on_ended(void *data)
 void post_pool_serve_start(struct call *call, void *request)
 {
     const struct post_start_request *asked = request;
-    struct attached_pool *owner = pool_of(call);
-    struct post_slot *slot = &owner->pool.slots[asked->slot];
-    struct pooled_post *post = &owner->posts[asked->slot];
+    struct pooled_post *post = post_of(pool_of(call), asked->slot);
+    struct post_slot *slot = &post->slot;
     CHECK(slot->state == POST_SLOT_FREE);
     slot->result = *asked->post;
-    *post = (struct pooled_post){owner, posts_start(call->worker, &slot->result, 1, on_ended, post)};
+    post->running = posts_start(call->worker, &slot->result, 1, on_ended, post);
     slot->state = post->running != NULL ? POST_SLOT_RUNNING : POST_SLOT_ENDED;
 }
 

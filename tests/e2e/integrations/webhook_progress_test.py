@@ -1,6 +1,7 @@
 """A webhook's good messages keep moving beside those that fail or hang. The suite runs in virtual time."""
 import contextlib
 import itertools
+import threading
 import time
 from datetime import datetime
 
@@ -235,3 +236,81 @@ def test_running_requests_outlast_their_group_topic_and_node(node, hook):
     time.sleep(1)
     node.stop()
     operate(node, "verify")
+
+
+class Gate:
+    """Keeps each request open until a response is released for it."""
+
+    def __init__(self, status=204):
+        self.released, self.status = threading.Semaphore(0), status
+
+    def __call__(self, _):
+        self.released.acquire()
+        return self.status
+
+
+def expect_requests(made, count):
+    harness.wait(f"{count} requests have arrived", lambda: len(made.receiver.requests) >= count)
+    time.sleep(0.3)
+    assert len(made.receiver.requests) == count
+
+
+@pytest.mark.parametrize("settings, group, limit", [({}, {}, 10), ({"concurrency": 1}, {}, 1),
+                                                    ({"concurrency": 256}, {}, 256),
+                                                    ({"concurrency": 100}, {"max_in_flight": 30}, 30)])
+def test_a_backlog_opens_as_many_requests_as_allowed_on_kept_connections(hook, settings, group, limit):
+    gate = Gate()
+    made = hook(range(2 * limit), gate, {"partitions": 1 if group else 2}, group, **settings)
+    for wave in 1, 2:
+        expect_requests(made, wave * limit)
+        gate.released.release(limit)
+    harness.wait("all are acknowledged", lambda: made.get()["acked"] == 2 * limit)
+    assert len(made.receiver.connections) == limit
+
+
+def test_concurrency_changes_while_requests_are_open(hook):
+    def put(status=200, **settings):
+        return expect(made.owner.put(made.path + "/webhook", {"url": made.receiver.url, **settings}), status)
+    gate = Gate()
+    made = hook(range(100), gate, concurrency=5)
+    expect_requests(made, 5)
+    put(concurrency=40)
+    expect_requests(made, 40)
+    put(concurrency=2)
+    for wrong in 0, 257:
+        put(422, concurrency=wrong)
+    assert put()["concurrency"] == made.get("/webhook")["concurrency"] == 2
+    gate.released.release(38)
+    harness.wait("these are acknowledged", lambda: made.get()["acked"] == 38)
+    expect_requests(made, 40)
+    gate.released.release(2)
+    expect_requests(made, 42)
+    gate.released.release(60)
+    harness.wait("all are acknowledged", lambda: made.get()["acked"] == 100)
+
+
+def test_a_hundred_failures_together_take_few_commands_and_one_short_pause(node, hook):
+    gate = Gate(503)
+    made = hook(range(100), gate, concurrency=100, retry_ms=1000)
+    expect_requests(made, 100)
+    before = node.metric("belfry_log_records_total")
+    made.respond = lambda _: 204
+    gate.released.release(100)
+    harness.wait("the failures are stored", lambda: made.get("/webhook").get("failure") and made.get()["waiting"] > 50)
+    assert node.metric("belfry_log_records_total") - before < 50
+    made.takes(100, 5)
+    assert len(made.receiver.requests) == 200
+
+
+def test_quick_failures_among_a_hundred_slow_requests_are_no_outage(hook):
+    gate = Gate()
+    made = hook(range(120), lambda n: 500 if n < 20 else gate(n), concurrency=100, retry_ms=60000)
+    expect_requests(made, 120)
+    assert made.get().get("held_by") != "webhook_backoff"
+    gate.released.release(100)
+
+
+def test_a_server_that_is_down_is_spared_at_a_high_concurrency(hook):
+    made = hook(range(1000), lambda _: 503, concurrency=100)
+    time.sleep(10)
+    assert len(made.receiver.requests) <= 200 and made.get()["held_by"] == "webhook_backoff"

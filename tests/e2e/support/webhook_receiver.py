@@ -10,13 +10,17 @@ import threading
 LOOPBACK = ("--webhook-allow", "127.0.0.0/8")
 
 
+class Server(http.server.ThreadingHTTPServer):
+    request_queue_size = 256  # a webhook may open so many connections at once
+
+
 class Receiver:
     """A server. `answer(message)` says what it does with each: a status, (status, headers), or None: it closes the connection.
     With `certificates` it speaks TLS, and their `ca` has signed for it."""
 
     def __init__(self, answer=lambda message: 204, certificates=None):
         self.requests, self.answer = [], answer
-        self.lock = threading.Lock()
+        self.lock, self.connections = threading.Lock(), set()
         receiver = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -26,6 +30,7 @@ class Receiver:
                 body = self.rfile.read(int(self.headers["Content-Length"]))
                 with receiver.lock:
                     receiver.requests.append((self.path, self.headers, body))
+                    receiver.connections.add(self.client_address)
                 answer = receiver.answer(json.loads(body))
                 if answer is None:
                     self.close_connection = True
@@ -41,7 +46,7 @@ class Receiver:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = Server(("127.0.0.1", 0), Handler)
         self.server.daemon_threads = True
         self.port = self.server.server_address[1]
         self.url = "%s://127.0.0.1:%d/hook" % ("https" if certificates else "http", self.port)

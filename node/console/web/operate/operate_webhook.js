@@ -8,8 +8,10 @@ import { LOOK_MS } from "./operate_jobs.js"
 import { invalid } from "./operate_message.js"
 import { pathOf, useFresh } from "./operate_parts.js"
 import { Name, Refusal } from "./operate_topic.js"
-import { Share, Waiting, tell, useSubmit } from "../ui/parts.js"
+import { Field, Share, Waiting, tell, useSubmit } from "../ui/parts.js"
 import { explainField, say } from "../words.js"
+
+const CONCURRENCY_DEFAULT = 10, CONCURRENCY_MAX = 256
 
 const find = path => call("GET", path).catch(problem => problem.status === 404 ? null : Promise.reject(problem))
 
@@ -22,10 +24,13 @@ async function createWithGroup(path, body) {
 /** The webhook of a group. Without `group`: makes one, and with it the group. */
 function WebhookForm({ topic, group, hook, saved, close }) {
   const [secret, setSecret] = useState(null)
-  const [busy, problem, submit] = useSubmit(async ({ url, name = group }) => {
+  const shownConcurrency = hook?.concurrency ?? CONCURRENCY_DEFAULT
+  const [busy, problem, submit] = useSubmit(async ({ url, concurrency, name = group }) => {
+    /* An unchanged one is left out, because a cluster refuses the member until its upgrade is finished. */
+    const body = { url, ...(Number(concurrency) !== shownConcurrency && { concurrency: Number(concurrency) }) }
     const path = pathOf(topic, name.trim())
-    const made = await (hook ? changeOnly(path + "/webhook", { url, retry_ms: hook.retry_ms })
-      : group ? createOnly(path + "/webhook", { url }, "url", "webhookExists") : createWithGroup(path, { url }))
+    const made = await (hook ? changeOnly(path + "/webhook", { ...body, retry_ms: hook.retry_ms })
+      : group ? createOnly(path + "/webhook", body, "url", "webhookExists") : createWithGroup(path, body))
     made.secret ? setSecret(made.secret) : tell(say("saved"))
     await saved()
     if (!made.secret) close?.()
@@ -36,8 +41,10 @@ function WebhookForm({ topic, group, hook, saved, close }) {
   return html`<form onSubmit=${submit}><div class="row">${!group && html`<${Name} name="name"
     label=${say("group")} required pattern=".*[^\\s.].*" error=${explainField(problem, "name")} />`}
       <${Name} name="url" type="url" label=${say("webhookUrl")} required defaultValue=${hook?.url}
-        error=${explainField(problem, "url")} /></div>
-    <${Refusal} problem=${problem} fields=${["name", "url"]} />
+        error=${explainField(problem, "url")} />
+      <${Field} name="concurrency" type="number" min="1" max=${CONCURRENCY_MAX} required defaultValue=${shownConcurrency}
+        label=${say("webhookConcurrency")} error=${explainField(problem, "concurrency")} /></div>
+    <${Refusal} problem=${problem} fields=${["name", "url", "concurrency"]} />
     <${FormButtons} busy=${busy} text=${say(!group ? "create" : hook?.disabled_at ? "resumeWebhook" : "save")}
       close=${close} /></form>${share}`
 }

@@ -482,6 +482,7 @@ const WORDS = {
   groupWebhook: ["Webhook", "Webhook"],
   webhookHint: ["A webhook POSTs each message of a group to your server.", "Un webhook envoie chaque message d’un groupe à votre serveur par POST."],
   webhookUrl: ["URL", "URL"],
+  webhookConcurrency: ["Concurrent requests", "Requêtes simultanées"],
   webhookSecret: ["Your server verifies signatures with this secret. It will not be shown again.",
     "Votre serveur vérifie les signatures avec ce secret. Il ne sera plus affiché."],
   webhookDisabled: ["This webhook is disabled.", "Ce webhook est désactivé."],
