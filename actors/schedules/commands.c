@@ -35,14 +35,12 @@ enum err schedule_tag(const struct command_context *ctx, const void *in, uint64_
     return rows_get(ctx->rows, TABLE_SCHEDULE, key_of(&key), &row);
 }
 
-static enum err require_room(struct command_context *ctx, uint64_t tid)
+static enum err require_room(struct command_context *ctx, int64_t count)
 {
-    uint64_t count;
-    TRY(queue_rows_count(ctx->rows, TABLE_SCHEDULE, schedule_key(tid, BYTES_NONE), &count));
     struct topic topic;
     TRY(topic_find(ctx->rows, ctx->key, &topic));
     const long long max = topic.max_schedules > 0 ? topic.max_schedules : LIMIT_SCHEDULES;
-    if (count >= (uint64_t)max) {
+    if (count >= max) {
         return context_limit(ctx, ERR_LIMIT_REACHED, "A topic can have at most %lld schedules (its max_schedules)",
                              max);
     }
@@ -104,11 +102,16 @@ enum err schedule_put_reduce(struct command_context *ctx, const void *raw, struc
     TRY(field_unpack(topic_schedule_fields, change->settings, &schedule));
     schedule_set_next(&schedule, SCHEDULE_HAS(&schedule, next_at) ? schedule.next_at : SCHEDULE_NEVER, 0);
     enum err err = schedule_load(ctx->rows, ctx->arena, key_of(&key), &stored);
+    SCHEDULE_SET(&schedule, account, ctx->caller.account);
+    SCHEDULE_SET(&schedule, updated_at, ctx->wall_ms);
     if (err == ERR_NOT_FOUND) {
-        TRY(require_room(ctx, (uint64_t)change->tid));
+        int64_t count;
+        TRY(schedules_count(ctx->rows, (uint64_t)change->tid, &count));
+        TRY(require_room(ctx, count));
         SCHEDULE_SET(&schedule, created_at, ctx->wall_ms);
         SCHEDULE_SET(&schedule, published, 0);
         SCHEDULE_SET(&schedule, skipped, 0);
+        TRY(schedule_insert(ctx, key_of(&key), &schedule, count));
         reply->status = 201;
     } else {
         TRY(err);
@@ -116,12 +119,8 @@ enum err schedule_put_reduce(struct command_context *ctx, const void *raw, struc
         if (ctx->known >= SCHEDULE_CONTROL_SINCE) {
             keep_control(&schedule, &stored);
         }
-        TRY(schedule_remove(ctx->rows, key_of(&key), &stored));
+        TRY(schedule_replace(ctx, key_of(&key), &stored, &schedule));
     }
-    SCHEDULE_SET(&schedule, account, ctx->caller.account);
-    SCHEDULE_SET(&schedule, updated_at, ctx->wall_ms);
-    SCHEDULE_SET(&schedule, version, (int64_t)ctx->version);
-    TRY(schedule_insert(ctx->rows, key_of(&key), &schedule));
     reply_struct(reply, topic_schedule_fields, &schedule);
     return OK;
 }

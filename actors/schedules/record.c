@@ -1,4 +1,4 @@
-/* Stores schedules, and keeps their index by time in step with them. */
+/* Stores schedules, and keeps their index by time and their number in step with them. */
 #include "actors/schedules/record.h"
 
 #include <sys/param.h>
@@ -110,25 +110,90 @@ static enum err add_to_index(struct rows *rows, struct bytes key, const struct t
     return SCHEDULE_HAS(schedule, wake_at) ? rows_put(rows, TABLE_SCHEDULE_DUE, key_of(&due), BYTES_NONE) : OK;
 }
 
-enum err schedule_insert(struct rows *rows, struct bytes key, const struct topic_schedule *schedule)
+static enum err put_rows(struct command_context *ctx, struct bytes key, struct topic_schedule *schedule)
 {
-    TRY(packed_row_put(rows, TABLE_SCHEDULE, key, topic_schedule_fields, schedule));
-    return add_to_index(rows, key, schedule);
+    SCHEDULE_SET(schedule, version, (int64_t)ctx->version);
+    TRY(packed_row_put(ctx->rows, TABLE_SCHEDULE, key, topic_schedule_fields, schedule));
+    return add_to_index(ctx->rows, key, schedule);
 }
 
-enum err schedule_remove(struct rows *rows, struct bytes key, const struct topic_schedule *stored)
+static enum err erase_rows(struct rows *rows, struct bytes key, const struct topic_schedule *stored)
 {
     struct queue_key due = schedule_due_key(stored->wake_at, key);
     TRY(rows_del(rows, TABLE_SCHEDULE, key));
     return SCHEDULE_HAS(stored, wake_at) ? rows_del(rows, TABLE_SCHEDULE_DUE, key_of(&due)) : OK;
 }
 
+/* ---- the count ----
+ *
+ * A new schedule must not read all others to check max_schedules. Invariant: a topic's row in TABLE_SCHEDULE_COUNT is
+ * exact, or missing. It is missing for a topic without schedules, and until the first new schedule after an upgrade or
+ * a repair, which counts the rows. */
+
+struct schedule_count {
+    struct fieldset set;
+    int64_t schedules;
+};
+static const struct field schedule_count_fields[] = {
+    FIELD_INT(1, schedule_count, schedules, 1, INT64_MAX, FIELD_REQUIRED), FIELDS_END};
+
+/* *out is 0 if no count is stored. */
+static enum err load_count(struct rows *rows, uint64_t tid, int64_t *out)
+{
+    const struct queue_key key = schedule_key(tid, BYTES_NONE);
+    struct schedule_count count = {0};
+    enum err err = record_load(rows, NULL, TABLE_SCHEDULE_COUNT, key_of(&key), schedule_count_fields, &count);
+    *out = count.schedules;
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
+static enum err store_count(struct rows *rows, uint64_t tid, int64_t schedules)
+{
+    const struct queue_key key = schedule_key(tid, BYTES_NONE);
+    struct schedule_count count = {0};
+    if (schedules == 0) {
+        return rows_del(rows, TABLE_SCHEDULE_COUNT, key_of(&key));
+    }
+    FIELD_SET(schedule_count_fields, &count, struct schedule_count, schedules, schedules);
+    return packed_row_put(rows, TABLE_SCHEDULE_COUNT, key_of(&key), schedule_count_fields, &count);
+}
+
+static enum err count_rows(struct rows *rows, uint64_t tid, int64_t *out)
+{
+    uint64_t count;
+    TRY(queue_rows_count(rows, TABLE_SCHEDULE, schedule_key(tid, BYTES_NONE), &count));
+    *out = (int64_t)count;
+    return OK;
+}
+
+enum err schedules_count(struct rows *rows, uint64_t tid, int64_t *out)
+{
+    TRY(load_count(rows, tid, out));
+    return *out > 0 ? OK : count_rows(rows, tid, out);
+}
+
+/* ---- changes ---- */
+
+enum err schedule_insert(struct command_context *ctx, struct bytes key, struct topic_schedule *schedule, int64_t count)
+{
+    TRY(put_rows(ctx, key, schedule));
+    return ctx->known >= SCHEDULE_COUNT_SINCE ? store_count(ctx->rows, key_u64(key), count + 1) : OK;
+}
+
+enum err schedule_remove(struct rows *rows, struct bytes key, const struct topic_schedule *stored)
+{
+    const uint64_t tid = key_u64(key);
+    int64_t count;
+    TRY(load_count(rows, tid, &count));
+    TRY(erase_rows(rows, key, stored));
+    return count > 0 ? store_count(rows, tid, count - 1) : OK;
+}
+
 enum err schedule_replace(struct command_context *ctx, struct bytes key, const struct topic_schedule *stored,
                           struct topic_schedule *schedule)
 {
-    SCHEDULE_SET(schedule, version, (int64_t)ctx->version);
-    TRY(schedule_remove(ctx->rows, key, stored));
-    return schedule_insert(ctx->rows, key, schedule);
+    TRY(erase_rows(ctx->rows, key, stored));
+    return put_rows(ctx, key, schedule);
 }
 
 /* The record points into the row, so `visit` may use only its numbers once it has written. */
@@ -149,7 +214,8 @@ static enum err each_schedule(struct rows *rows, struct bytes prefix,
 enum err schedules_erase(struct rows *rows, uint64_t tid)
 {
     struct queue_key prefix = schedule_key(tid, BYTES_NONE);
-    return each_schedule(rows, key_of(&prefix), schedule_remove);
+    TRY(walk_erase(rows, TABLE_SCHEDULE_COUNT, key_of(&prefix)));
+    return each_schedule(rows, key_of(&prefix), erase_rows);
 }
 
 /* ---- invariants ---- */
@@ -173,8 +239,23 @@ static enum err check_schedule(struct rows *rows, struct bytes key, const struct
                                                                                                       : err;
 }
 
+static enum err check_counts(struct rows *rows)
+{
+    struct walk walk = walk_of(rows, TABLE_SCHEDULE_COUNT, BYTES_NONE);
+    struct bytes key, value;
+    enum err err;
+    while ((err = walk_next(&walk, &key, &value)) == OK) {
+        int64_t stored, counted;
+        TRY(key.len == sizeof(uint64_t) ? load_count(rows, key_u64(key), &stored) : ERR_CORRUPT);
+        TRY(count_rows(rows, key_u64(key), &counted));
+        TRY(stored == counted ? OK : ERR_CORRUPT);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 enum err schedules_check(struct rows *rows, struct arena *arena)
 {
+    TRY(check_counts(rows));
     struct walk walk = walk_of(rows, TABLE_SCHEDULE_DUE, BYTES_NONE);
     struct bytes due, value;
     enum err err;
@@ -199,5 +280,6 @@ static enum err repair_schedule(struct rows *rows, struct bytes key, const struc
 enum err schedules_repair(struct rows *rows)
 {
     TRY(walk_erase(rows, TABLE_SCHEDULE_DUE, BYTES_NONE));
+    TRY(walk_erase(rows, TABLE_SCHEDULE_COUNT, BYTES_NONE));
     return each_schedule(rows, BYTES_NONE, repair_schedule);
 }

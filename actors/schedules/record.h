@@ -7,7 +7,7 @@
 
 /* Never reused. */
 enum { KIND_SCHEDULES = 55 };
-enum { TABLE_SCHEDULE = 170, TABLE_SCHEDULE_DUE = 171 };
+enum { TABLE_SCHEDULE = 170, TABLE_SCHEDULE_DUE = 171, TABLE_SCHEDULE_COUNT = 169 };
 
 enum schedule_overlap { OVERLAP_ALLOW, OVERLAP_SKIP };
 enum schedule_missed { MISSED_ALL, MISSED_ONCE, MISSED_SKIP };
@@ -61,8 +61,11 @@ struct queue_key schedule_key(uint64_t tid, struct bytes name);
 struct queue_key schedule_due_key(int64_t wake_at, struct bytes key);
 /* Copies the record into the arena. Errors: ERR_NOT_FOUND. */
 enum err schedule_load(struct rows *rows, struct arena *arena, struct bytes key, struct topic_schedule *out) MUST_USE;
-/* Writes the record and its index row. It must not be stored yet. */
-enum err schedule_insert(struct rows *rows, struct bytes key, const struct topic_schedule *schedule) MUST_USE;
+/* The number of a topic's schedules. */
+enum err schedules_count(struct rows *rows, uint64_t tid, int64_t *out) MUST_USE;
+/* Stores a new schedule. `count` is what schedules_count has just returned for its topic. */
+enum err schedule_insert(struct command_context *ctx, struct bytes key, struct topic_schedule *schedule,
+                         int64_t count) MUST_USE;
 enum err schedule_remove(struct rows *rows, struct bytes key, const struct topic_schedule *stored) MUST_USE;
 /* Stores a changed copy of `stored` as a new version. */
 enum err schedule_replace(struct command_context *ctx, struct bytes key, const struct topic_schedule *stored,

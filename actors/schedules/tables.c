@@ -60,4 +60,5 @@ const struct table schedules_tables[] = {
      .parent = {KEY_PARENT(TOPIC, 0)}, .erase = schedules_erase, .acts = &schedules},
     {TABLE_SCHEDULE_DUE, "schedules_due", false, .follows = TABLE_SCHEDULE,
      .parent = {KEY_PARENT(TOPIC, sizeof(int64_t))}},
+    {TABLE_SCHEDULE_COUNT, "schedule_counts", false, .follows = TABLE_SCHEDULE, .parent = {KEY_PARENT(TOPIC, 0)}},
     {0}};

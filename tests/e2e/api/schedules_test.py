@@ -3,7 +3,7 @@ import itertools
 from datetime import datetime
 
 import pytest
-from accounts import administrator
+from accounts import PASSWORD, administrator
 
 from harness import cli
 from harness.client import expect
@@ -283,3 +283,36 @@ def test_a_topic_of_several_partitions_takes_no_key(node, topic):
     pass_time(node, hours=1)
     assert wide.take()["body"] == "tick"
     expect(wide.owner.delete(wide.path), 204)
+
+
+def test_the_last_schedules_read_no_more_rows_than_the_first(node, topic):
+    def rows_for(names):
+        settle(node)
+        before = node.holder.metrics().total("belfry_command_rows_total", kind="schedules")
+        for name in names:
+            put(topic, name=f"s{name}")
+        return node.holder.metrics().total("belfry_command_rows_total", kind="schedules") - before
+    first, _, last = rows_for(range(20)), rows_for(range(20, 100)), rows_for(range(100, 120))
+    assert 0 < last <= first
+
+
+def test_max_schedules_is_exact_after_every_kind_of_deletion(node, topic):
+    def expect_room(count):
+        for _ in range(count):
+            put(topic, name=next(names))
+        assert put(topic, 422, name="more")["code"] == "limit_reached"
+    expect(topic.owner.patch(topic.path, {"max_schedules": 3}), 200)
+    put(topic)
+    put(topic, 200)
+    expect_room(2)
+    expect(topic.owner.post(topic.path + "/schedules/s/pause"), 200)
+    expect_room(0)
+    for status in 204, 404:
+        expect(topic.owner.delete(topic.path + "/schedules/s"), status)
+    expect_room(1)
+    expect(topic.owner.delete(topic.path), 204)
+    expect(topic.owner.put(topic.path, {"max_schedules": 3}), 201)
+    expect_room(3)
+    topic.owner = node.login(topic.owner.user["username"])
+    assert topic.owner.post("/v1/users/me/credentials/revoke", {"password": PASSWORD}).status < 300
+    expect_room(3)
