@@ -8,7 +8,8 @@
 
 #include "actors/kind.h"
 
-#define LIMIT_IMPORT_USERS 100      /* of one request: 422 */
+#define LIMIT_IMPORT_USERS 1500     /* of one request: 422. It takes four syncs in each partition */
+#define LIMIT_IMPORT_STEP_USERS 100 /* that one step plans, or one command stores; then the next follows */
 #define LIMIT_EXTERNAL_ID_BYTES 255 /* as the subject of OpenID Connect: 422 */
 
 /* Never reused. The key is a digest of the external id, which may be personal data. The value is the account's id. */

@@ -19,10 +19,10 @@ const struct field user_name_fields[] = {
     {FIELD_AT(TYPE_INT, 5, user_name, epoch, 0), .max = INT64_MAX, .since = IMPORTED_ACCESS_SINCE},
     FIELDS_END};
 const struct field user_names_fields[] = {
-    FIELD_OBJECTS(1, user_batch, items, user_name_fields, struct user_name, 0, 3LL * LIMIT_IMPORT_USERS, 0),
-    FIELDS_END};
+    FIELD_OBJECTS(1, user_batch, items, user_name_fields, struct user_name, 0, USER_NAMES_MAX, 0), FIELDS_END};
 const struct field user_writes_fields[] = {
-    FIELD_OBJECTS(1, user_batch, items, user_write_fields, struct user_write, 0, LIMIT_IMPORT_USERS, 0), FIELDS_END};
+    FIELD_OBJECTS(1, user_batch, items, user_write_fields, struct user_write, 0, LIMIT_IMPORT_STEP_USERS, 0),
+    FIELDS_END};
 
 static enum err expect_no_row(struct rows *rows, uint8_t table, struct bytes key)
 {

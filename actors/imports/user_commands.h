@@ -12,6 +12,7 @@ struct user_name {
     bool is_held, verified; /* when it is closed: the account was created, and with this verified address */
     int64_t epoch;          /* present if the account exists: the name is claimed, and the account sends the verdict */
 };
+enum { USER_NAMES_MAX = 3 * LIMIT_IMPORT_STEP_USERS }; /* of one command */
 /* The input of each command: objects of struct user_name or struct user_write. */
 struct user_batch {
     struct fieldset set;

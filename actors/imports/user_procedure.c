@@ -1,6 +1,9 @@
 /* Plans a batch of imported users, and sends its commands to one partition after the other. */
 #include "actors/imports/user_procedure.h"
 
+#include <stdlib.h>
+#include <sys/param.h>
+
 #include "actors/auth/names.h"
 #include "actors/features.h"
 #include "actors/imports/imports.h"
@@ -9,8 +12,8 @@
 #include "actors/services/secrets.h"
 #include "actors/shared/audit_lines.h"
 
-enum { ATTEMPTS_MAX = 8 /* then 503 */, PAUSE_MS = 20 /* times the attempts so far */ };
-enum { STEP_CHECK, STEP_READ, STEP_PLAN, STEP_RESERVE, STEP_STORE, STEP_CLOSE, STEP_RESPOND };
+enum { ATTEMPTS_MAX = 8 /* then 503 */, PAUSE_MS = 20 /* times the attempts so far */, YIELD_MS = 1 };
+enum { STEP_CHECK, STEP_READ, STEP_PLAN, STEP_LIST, STEP_RESERVE, STEP_STORE, STEP_CLOSE, STEP_RESPOND };
 
 struct user_result {
     struct fieldset set;
@@ -45,6 +48,13 @@ const struct field user_import_in_fields[] = {
     {FIELD_AT(TYPE_BOOL, 3, user_import_in, omit_taken, 0), .since = IMPORTED_ACCESS_SINCE},
     FIELDS_NAMED("UserImport")};
 
+/* A name or an account, and the partition that stores it. */
+struct user_item {
+    struct address address; /* an account's key is its external id */
+    struct user_plan *plan;
+    bool is_email;
+};
+
 /* ---- the plan ---- */
 
 /* An identity's key has the issuer as its metadata spells it, which may differ from the setting. */
@@ -53,9 +63,15 @@ static enum err check_users(struct procedure *p)
     struct user_import_state *st = p->state;
     struct bytes rest = ((const struct user_import_in *)p->in)->users, item;
     bool has_subjects = false;
-    st->plans = arena_zalloc(p->arena, LIMIT_IMPORT_USERS * sizeof *st->plans);
+    size_t count = 0;
+    for (struct bytes uncounted = rest; count < LIMIT_IMPORT_USERS && field_objects_next(&uncounted, &item);) {
+        count++;
+    }
+    st->plans = arena_zalloc(p->arena, count * sizeof *st->plans);
+    st->writes.list = arena_alloc(p->arena, count * sizeof *st->writes.list);
+    st->names.list = arena_alloc(p->arena, USER_KEYS * count * sizeof *st->names.list);
     st->provider = arena_zalloc(p->arena, sizeof *st->provider);
-    while (st->len < LIMIT_IMPORT_USERS && field_objects_next(&rest, &item)) {
+    while (st->len < count && field_objects_next(&rest, &item)) {
         struct user_plan *plan = &st->plans[st->len++];
         TRY(field_unpack(imported_user_fields, item, &plan->given));
         plan->home = partition_of_name(plan->given.external_id, p->partitions);
@@ -82,6 +98,7 @@ static enum err try_again(struct procedure *p)
                            "An unfinished sign-up or import has reserved one of these names: repeat the request");
     }
     st->is_stale = false;
+    st->planned = 0;
     if (!p->draining) {
         procedure_wait(p, (int64_t)st->attempts * PAUSE_MS);
     }
@@ -112,79 +129,108 @@ static enum err plan_users(struct procedure *p)
     struct user_import_state *st = p->state;
     const struct user_planner planner = {st->plans, st->provider->issuer, in->omit_taken,
                                          st->attempts + 1 == ATTEMPTS_MAX};
-    for (struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
+    const size_t end = MIN(st->planned + LIMIT_IMPORT_STEP_USERS, st->len);
+    for (struct user_plan *plan = st->plans + st->planned; plan < st->plans + end; plan++) {
         plan->decision.writes = false;
         enum err err = plan->is_stored ? OK : user_plan_make(p, &planner, plan);
         if (err != OK) {
             return err == ERR_CONFLICT ? try_again(p) : err;
         }
     }
-    if (in->dry_run) {
-        procedure_goto(p, STEP_RESPOND);
-        return OK;
-    }
-    for (struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
-        if (plan->decision.writes) {
-            complete_write(p, plan);
+    st->planned = end;
+    if (end < st->len) {
+        if (!p->draining) {
+            procedure_wait(p, YIELD_MS);
         }
+        procedure_goto(p, STEP_READ);
+    } else if (in->dry_run) {
+        procedure_goto(p, STEP_RESPOND);
     }
     return OK;
 }
 
 /* ---- the commands ---- */
 
-static void add_names(struct procedure *p, const struct user_plan *plan, struct buf *items)
+static int by_address(const void *a, const void *b)
 {
-    const struct user_import_state *st = p->state;
-    const struct user_write *write = &plan->decision.write;
-    for (size_t i = 0; i < USER_KEYS && plan->decision.writes; i++) {
-        if (plan->decision.names[i].partition == st->partition) {
-            struct user_name name = {0};
-            FIELD_SET(user_name_fields, &name, struct user_name, key, plan->decision.names[i].key);
-            FIELD_SET(user_name_fields, &name, struct user_name, account, write->account);
-            FIELD_SET(user_name_fields, &name, struct user_name, is_held, plan->is_stored);
-            FIELD_SET(user_name_fields, &name, struct user_name, verified,
-                      i == KEY_EMAIL && write->user.email_verified);
-            if (write->tag != 0) {
-                FIELD_SET(user_name_fields, &name, struct user_name, epoch, write->epoch);
-            }
-            field_objects_add(items, user_name_fields, &name);
-        }
+    const struct address *one = &((const struct user_item *)a)->address,
+                         *other = &((const struct user_item *)b)->address;
+    if (one->partition != other->partition) {
+        return one->partition < other->partition ? -1 : 1;
     }
+    return bytes_cmp(one->key, other->key);
 }
 
-static void add_write(struct procedure *p, const struct user_plan *plan, struct buf *items)
-{
-    const struct user_import_state *st = p->state;
-    const struct user_write *write = &plan->decision.write;
-    if (plan->decision.writes && plan->home == st->partition) {
-        field_objects_add(items, user_write_fields, write);
-        procedure_audit_command(p, "user_imported",
-                                write->user.username.len > 0 ? write->user.username : write->user.external_id,
-                                bytes_str(user_outcome_names[write->tag == 0 ? USER_CREATED : USER_UPDATED]));
-    }
-}
-
-/* Sends the command to the next partition that has items, and lets `step` run again. All requests go through the
- * partitions in the same order, so one of two concurrent imports always gets all its names. */
-static void send_next(struct procedure *p, unsigned step, uint8_t op,
-                      void (*add)(struct procedure *p, const struct user_plan *plan, struct buf *items))
+/* All requests send their items in the same order, so one of two concurrent imports always gets all its names. */
+static enum err list_items(struct procedure *p)
 {
     struct user_import_state *st = p->state;
-    struct buf items = {0};
-    while (items.len == 0 && ++st->partition <= p->partitions) {
-        for (size_t i = 0; i < st->len; i++) {
-            add(p, &st->plans[i], &items);
+    st->names.len = st->writes.len = 0;
+    for (struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
+        if (!plan->decision.writes) {
+            continue;
+        }
+        complete_write(p, plan);
+        st->writes.list[st->writes.len++] = (struct user_item){{plan->home, plan->given.external_id}, plan, false};
+        for (size_t i = 0; i < USER_KEYS; i++) {
+            if (plan->decision.names[i].partition != 0) {
+                st->names.list[st->names.len++] = (struct user_item){plan->decision.names[i], plan, i == KEY_EMAIL};
+            }
         }
     }
-    if (items.len == 0) {
-        st->partition = 0;
+    qsort(st->names.list, st->names.len, sizeof *st->names.list, by_address);
+    qsort(st->writes.list, st->writes.len, sizeof *st->writes.list, by_address);
+    return OK;
+}
+
+static void add_name(const struct user_item *item, struct buf *items)
+{
+    const struct user_write *write = &item->plan->decision.write;
+    struct user_name name = {0};
+    FIELD_SET(user_name_fields, &name, struct user_name, key, item->address.key);
+    FIELD_SET(user_name_fields, &name, struct user_name, account, write->account);
+    FIELD_SET(user_name_fields, &name, struct user_name, is_held, item->plan->is_stored);
+    FIELD_SET(user_name_fields, &name, struct user_name, verified, item->is_email && write->user.email_verified);
+    if (write->tag != 0) {
+        FIELD_SET(user_name_fields, &name, struct user_name, epoch, write->epoch);
+    }
+    field_objects_add(items, user_name_fields, &name);
+}
+
+static void add_write(struct procedure *p, const struct user_write *write, struct buf *items)
+{
+    field_objects_add(items, user_write_fields, write);
+    procedure_audit_command(p, "user_imported",
+                            write->user.username.len > 0 ? write->user.username : write->user.external_id,
+                            bytes_str(user_outcome_names[write->tag == 0 ? USER_CREATED : USER_UPDATED]));
+}
+
+/* Sends the next items that fit one command, and lets `step` run again. */
+static void send_next(struct procedure *p, unsigned step, uint8_t op)
+{
+    struct user_import_state *st = p->state;
+    const bool stores = op == IMPORTS_STORE_USERS;
+    const struct user_items *all = stores ? &st->writes : &st->names;
+    if (st->sent_to == all->len) {
+        st->sent_from = st->sent_to = 0;
         return;
+    }
+    st->sent_from = st->sent_to;
+    const size_t end = MIN(all->len, st->sent_from + (stores ? LIMIT_IMPORT_STEP_USERS : USER_NAMES_MAX));
+    const unsigned partition = all->list[st->sent_from].address.partition;
+    struct buf items = {0};
+    while (st->sent_to < end && all->list[st->sent_to].address.partition == partition) {
+        const struct user_item *item = &all->list[st->sent_to++];
+        if (stores) {
+            add_write(p, &item->plan->decision.write, &items);
+        } else {
+            add_name(item, &items);
+        }
     }
     struct user_batch *batch = arena_zalloc(p->arena, sizeof *batch);
     FIELD_SET(kind_op(&imports_kind, op)->in, batch, struct user_batch, items, arena_copy(p->arena, buf_bytes(&items)));
     buf_free(&items);
-    procedure_command(p, KIND_IMPORTS, op, (struct address){st->partition, BYTES_LIT("users")}, batch, false);
+    procedure_command(p, KIND_IMPORTS, op, (struct address){partition, BYTES_LIT("users")}, batch, false);
     procedure_goto(p, step);
 }
 
@@ -196,7 +242,7 @@ static enum err abandon_attempt(struct procedure *p)
         return p->err;
     }
     st->is_stale = true;
-    st->partition = 0;
+    st->sent_from = st->sent_to = 0;
     procedure_goto(p, STEP_CLOSE);
     return OK;
 }
@@ -206,7 +252,7 @@ static enum err reserve_names(struct procedure *p)
     if (p->err != OK) {
         return abandon_attempt(p);
     }
-    send_next(p, STEP_RESERVE, IMPORTS_RESERVE_NAMES, add_names);
+    send_next(p, STEP_RESERVE, IMPORTS_RESERVE_NAMES);
     return OK;
 }
 
@@ -216,18 +262,16 @@ static enum err store_users(struct procedure *p)
     if (p->err != OK) {
         return abandon_attempt(p);
     }
-    for (struct user_plan *plan = st->plans; plan < st->plans + st->len; plan++) {
-        if (plan->decision.writes && plan->home == st->partition) {
-            plan->is_stored = true;
-        }
+    for (size_t i = st->sent_from; i < st->sent_to; i++) {
+        st->writes.list[i].plan->is_stored = true;
     }
-    send_next(p, STEP_STORE, IMPORTS_STORE_USERS, add_write);
+    send_next(p, STEP_STORE, IMPORTS_STORE_USERS);
     return OK;
 }
 
 static enum err close_names(struct procedure *p)
 {
-    send_next(p, STEP_CLOSE, IMPORTS_CLOSE_NAMES, add_names);
+    send_next(p, STEP_CLOSE, IMPORTS_CLOSE_NAMES);
     return OK;
 }
 
@@ -275,8 +319,12 @@ static enum err respond(struct procedure *p)
     return OK;
 }
 
-const struct step user_import_steps[] = {
-    [STEP_CHECK] = {"check", check_users, false}, [STEP_READ] = {"read", read_partitions, false},
-    [STEP_PLAN] = {"plan", plan_users, false},    [STEP_RESERVE] = {"reserve", reserve_names, true},
-    [STEP_STORE] = {"store", store_users, true},  [STEP_CLOSE] = {"close", close_names, false},
-    [STEP_RESPOND] = {"respond", respond, false}, {0}};
+const struct step user_import_steps[] = {[STEP_CHECK] = {"check", check_users, false},
+                                         [STEP_READ] = {"read", read_partitions, false},
+                                         [STEP_PLAN] = {"plan", plan_users, false},
+                                         [STEP_LIST] = {"list", list_items, false},
+                                         [STEP_RESERVE] = {"reserve", reserve_names, true},
+                                         [STEP_STORE] = {"store", store_users, true},
+                                         [STEP_CLOSE] = {"close", close_names, false},
+                                         [STEP_RESPOND] = {"respond", respond, false},
+                                         {0}};

@@ -9,6 +9,7 @@
 #include "actors/imports/user.h"
 #include "node/base/clock.h"
 #include "node/base/json_out.h"
+#include "node/base/limits.h"
 #include "node/cli/operator.h"
 #include "node/codec/json_parse.h"
 #include "node/import/operator_import_report.h"
@@ -121,7 +122,8 @@ static size_t batch_len(const struct user_import *import)
     return max;
 }
 
-static int post_users(struct user_import *import, size_t count, struct buf *response)
+/* Lowers *count to the number of users that fit a request's body. */
+static int post_users(struct user_import *import, size_t *count, struct buf *response)
 {
     struct buf body = {0};
     json_out_open(&body, NULL, '{');
@@ -130,10 +132,14 @@ static int post_users(struct user_import *import, size_t count, struct buf *resp
         json_out_bool(&body, "omit_taken", true);
     }
     json_out_open(&body, "users", '[');
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < *count; i++) {
         char *json = json_dumps(import->queue[i].user, JSON_COMPACT | JSON_SORT_KEYS);
         CHECK(json != NULL);
-        json_out_raw(&body, NULL, bytes_str(json));
+        if (i > 0 && body.len + strlen(json) + strlen(",]}") > LIMIT_BODY_BYTES) {
+            *count = i;
+        } else {
+            json_out_raw(&body, NULL, bytes_str(json));
+        }
         free(json);
     }
     buf_add_lit(&body, "]}");
@@ -199,13 +205,15 @@ static int flush(struct user_import *import)
     for (unsigned tries = 1; end == END_GOOD && import->queued > 0; tries++) {
         struct buf body = {0};
         size_t count = batch_len(import);
-        int status = post_users(import, count, &body);
+        int status = post_users(import, &count, &body);
         json_t *response = body.len == 0 ? NULL : json_parse(buf_bytes(&body), 0, NULL);
         bool is_transient = status == 429 || status == 503 || status == 504;
         if (status == 200) {
             end = record_results(import, json_object_get(response, "results"), count);
-            import->batch_max = MIN(import->batch_max + 1, LIMIT_IMPORT_USERS);
+            import->batch_max = MIN(import->batch_max + 1 + import->batch_max / 100, LIMIT_IMPORT_USERS);
             tries = 0;
+        } else if ((status == 413 || status == 422) && count > LIMIT_IMPORT_STEP_USERS) {
+            import->batch_max = LIMIT_IMPORT_STEP_USERS; /* a proxy, or a node that is not upgraded yet, takes less */
         } else if (is_transient && tries < TRIES_MAX) {
             if (status != 429) {
                 import->batch_max = (import->batch_max + 1) / 2;

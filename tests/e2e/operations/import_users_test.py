@@ -378,10 +378,26 @@ def test_concurrent_imports_create_each_user_once(node, root):
         record["external_id"] for record in users)
 
 
+@pytest.mark.parametrize("partitions, padding", [(16, 0), (1, 1000)])
+def test_a_large_import_takes_few_syncs_and_small_commands(partitions, padding):
+    """With the padding, 1,500 users exceed the limit of a body."""
+    users = [user(f"large{number}", claims={"a": "x" * padding}) for number in range(1500)]
+    with contextlib.closing(Node("--partitions", str(partitions), "--limits", "off")) as node:
+        settle(node.start())
+        before = node.metric("belfry_log_syncs_total")
+        assert run(node, users)[0] == {"created": 1500}
+        assert node.metric("belfry_log_syncs_total") - before < 0.15 * 1500
+        assert run(node, [{**record, "disabled": True} for record in users[:500]])[0] == {"updated": 500}
+        assert node.metric("belfry_command_max_rows", kind="imports", op="store_users") < 24_000
+
+
 def test_a_request_refuses_its_own_repetitions(root):
     users = [user("twin"), user("twin", username="a", email=""), user("b", username="TWIN"), user("c", claims=[])]
     results = expect(root.post("/v1/imported-users", {"users": users}), 200)["results"]
     assert [result["outcome"] for result in results] == ["created", "refused", "refused", "refused"]
+    users = [*(user(f"apart{number}") for number in range(150)), user("apart0"), user("d", username="APART1")]
+    results = expect(root.post("/v1/imported-users", {"users": users}), 200)["results"]
+    assert [result["outcome"] for result in results] == ["created"] * 150 + ["refused"] * 2
 
 
 @pytest.mark.real_time("it preloads a library that interrupts requests")
