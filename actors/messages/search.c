@@ -62,6 +62,9 @@ static enum err read_text(struct search *search, struct place *place, struct byt
         return OK;
     }
     search->texts -= (int)(message.text.len / LIMIT_SEARCH_TEXT_BYTES);
+    if (!search_filter_matches(&search->query.filter, &message)) {
+        return OK;
+    }
     struct message spelled = message;
     TRY(channel_tags_spell(place->scope->rows, search->ctx->arena, &search->ctx->caller, &spelled));
     if (!search_scope_matches(place->scope, &spelled, &search->folded)) {

@@ -23,6 +23,7 @@ struct search_block {
     struct id edited;     /* the block knows all edits of its messages up to this one (struct message.change) */
     struct bytes times;   /* of its messages, each once, as their ids have it (id_ms) */
     bool shared;          /* several of its messages may have the same time */
+    bool has_content;     /* it has the hashes of search_hash_content; not before SEARCH_CONTENT_SINCE */
     struct bytes entries; /* hash (2 bytes), which of the times (1 byte); in this order, each once */
 };
 enum err search_block_read(struct bytes value, struct search_block *out) MUST_USE;
@@ -39,7 +40,7 @@ void search_block_find(const struct search_block *block, struct bytes hashes, st
 void search_block_add(const struct search_block *block, struct id message, struct search_bits *out);
 
 struct block_maker;
-struct block_maker *block_maker_new(struct id after);
+struct block_maker *block_maker_new(struct id after, bool has_content);
 /* The next message in the order of ids. Returns false if the block is full without it. */
 bool block_maker_add(struct block_maker *maker, const struct message *message) MUST_USE;
 /* Appends the row. */
@@ -48,9 +49,9 @@ void block_maker_free(struct block_maker *maker);
 
 /* Appends the folded text of the message as people see it, and the names of its files. */
 void search_fold(const struct message *message, struct buf *out);
-/* Appends all hashes by which a block finds the message: of its words, its author, and whom it mentions. `folded` is
- * scratch space. */
-void search_hash(const struct message *message, struct buf *folded, struct buf *out);
+/* Appends all hashes by which a block finds the message: of its words, its author, whom it mentions, and perhaps its
+ * content. `folded` is scratch space. */
+void search_hash(const struct message *message, bool has_content, struct buf *folded, struct buf *out);
 /* Not after its author's account was deleted, which changes the name and leaves the block as it is. */
 static inline bool search_has_author(const struct message *message)
 {
@@ -60,6 +61,8 @@ static inline bool search_has_author(const struct message *message)
 void search_hash_author(struct id account, struct buf *out);
 void search_hash_author_name(struct bytes folded, struct buf *out);
 void search_hash_mention(struct id account, struct buf *out);
+/* Appends one for each SEARCH_HAS_ bit (search_filter.h). */
+void search_hash_content(unsigned content, struct buf *out);
 
 /* ---- rows whose keys are a channel and a message ---- */
 
@@ -100,7 +103,8 @@ struct seal_state {
 extern const struct bytes search_renewed_key; /* of the one row of TABLE_SEARCH_RENEWED */
 int64_t messages_seal_due(struct rows *rows);
 /* What is to be done next, of arena memory. ERR_NOT_FOUND: nothing now. */
-enum err search_next_seal(struct rows *rows, int64_t now_ms, struct arena *arena, struct seal_in *out) MUST_USE;
+enum err search_next_seal(struct rows *rows, int64_t now_ms, bool has_content, struct arena *arena,
+                          struct seal_in *out) MUST_USE;
 extern const struct step message_seal_steps[];
 enum err messages_seal_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 

@@ -3,18 +3,20 @@
 
 #include "actors/files/files.h"
 #include "actors/messages/search.h"
+#include "actors/messages/search_filter.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/base/words.h"
 
-/* Version (4 bytes), after (16), edited (16), number of times (2), shared (1), times, entries. */
+/* Version (4 bytes), after (16), edited (16), number of times (2), flags (1), times, entries. */
 enum {
     AFTER_AT = 4,
     EDITED_AT = AFTER_AT + sizeof(struct id),
     COUNT_AT = EDITED_AT + sizeof(struct id),
-    SHARED_AT = COUNT_AT + 2,
-    TIMES_AT = SHARED_AT + 1
+    FLAGS_AT = COUNT_AT + 2,
+    TIMES_AT = FLAGS_AT + 1
 };
+enum { FLAG_SHARED = 1, FLAG_CONTENT = 2 };
 
 /* ---- reading ---- */
 
@@ -26,7 +28,8 @@ enum err search_block_read(struct bytes value, struct search_block *out)
         return ERR_CORRUPT;
     }
     *out = (struct search_block){.version = (uint32_t)get_be(value.ptr, AFTER_AT),
-                                 .shared = value.ptr[SHARED_AT] != 0,
+                                 .shared = (value.ptr[FLAGS_AT] & FLAG_SHARED) != 0,
+                                 .has_content = (value.ptr[FLAGS_AT] & FLAG_CONTENT) != 0,
                                  .times = bytes_of(value.ptr + TIMES_AT, entries_at - TIMES_AT),
                                  .entries = bytes_of(value.ptr + entries_at, value.len - entries_at)};
     memcpy(out->after.b, value.ptr + AFTER_AT, sizeof out->after.b);
@@ -112,6 +115,7 @@ void search_block_add(const struct search_block *block, struct id message, struc
 
 struct block_maker {
     struct id after;
+    bool has_content;
     size_t messages, times_len, text_bytes;
     uint8_t times[BLOCK_MESSAGES * BLOCK_TIME_BYTES];
     struct buf entries; /* uint32_t each */
@@ -119,10 +123,11 @@ struct block_maker {
     uint64_t seen[(UINT16_MAX + 1) / 64]; /* hashes of the message at hand */
 };
 
-struct block_maker *block_maker_new(struct id after)
+struct block_maker *block_maker_new(struct id after, bool has_content)
 {
     struct block_maker *maker = mem_zalloc(sizeof *maker);
     maker->after = after;
+    maker->has_content = has_content;
     return maker;
 }
 
@@ -175,7 +180,17 @@ void search_hash_mention(struct id account, struct buf *out)
     hash_id('m', account, out);
 }
 
-void search_hash(const struct message *message, struct buf *folded, struct buf *out)
+void search_hash_content(unsigned content, struct buf *out)
+{
+    for (unsigned bit = 1; bit <= content; bit <<= 1) {
+        const uint8_t key[] = {0, (uint8_t)bit}; /* no word begins with a zero byte */
+        if ((content & bit) != 0) {
+            words_hash_key(bytes_of(key, sizeof key), out);
+        }
+    }
+}
+
+void search_hash(const struct message *message, bool has_content, struct buf *folded, struct buf *out)
 {
     struct bytes mentions = message->mentions, item;
     folded->len = 0;
@@ -186,6 +201,9 @@ void search_hash(const struct message *message, struct buf *folded, struct buf *
         if (field_unpack(mention_fields, item, &mention) == OK) {
             search_hash_mention(mention.id, out);
         }
+    }
+    if (has_content) {
+        search_hash_content(search_content_of(message, SEARCH_HAS_ANY), out);
     }
     if (!id_is_none(message->author_id)) {
         search_hash_author(message->author_id, out);
@@ -229,7 +247,7 @@ bool block_maker_add(struct block_maker *maker, const struct message *message)
         return false;
     }
     maker->hashes.len = 0;
-    search_hash(message, &maker->folded, &maker->hashes);
+    search_hash(message, maker->has_content, &maker->folded, &maker->hashes);
     size_t len = keep_different(maker);
     if (maker->messages > 0 && row_bytes(times_len, had + len) > LIMIT_SEARCH_BLOCK_BYTES) {
         return false;
@@ -260,8 +278,9 @@ void block_maker_end(struct block_maker *maker, struct id edited, struct buf *ou
     buf_add_be(out, AFTER_AT, words_version());
     buf_add_bytes(out, id_bytes(&maker->after));
     buf_add_bytes(out, id_bytes(&edited));
-    buf_add_be(out, SHARED_AT - COUNT_AT, maker->times_len / BLOCK_TIME_BYTES);
-    buf_add_char(out, maker->messages * BLOCK_TIME_BYTES > maker->times_len);
+    buf_add_be(out, FLAGS_AT - COUNT_AT, maker->times_len / BLOCK_TIME_BYTES);
+    const bool is_shared = maker->messages * BLOCK_TIME_BYTES > maker->times_len;
+    buf_add_be(out, TIMES_AT - FLAGS_AT, (is_shared ? FLAG_SHARED : 0) | (maker->has_content ? FLAG_CONTENT : 0));
     buf_add(out, maker->times, maker->times_len);
     if (len > 0) {
         qsort(entries, len, sizeof *entries, by_value);

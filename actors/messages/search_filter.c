@@ -134,12 +134,17 @@ static bool has_image(struct bytes files)
     return false;
 }
 
+unsigned search_content_of(const struct message *message, unsigned wanted)
+{
+    return ((wanted & SEARCH_HAS_FILE) != 0 && message->files.len > 0 ? SEARCH_HAS_FILE : 0) |
+           ((wanted & SEARCH_HAS_IMAGE) != 0 && has_image(message->files) ? SEARCH_HAS_IMAGE : 0) |
+           ((wanted & SEARCH_HAS_LINK) != 0 && has_link(message->text) ? SEARCH_HAS_LINK : 0);
+}
+
 bool search_filter_matches(const struct search_filter *filter, const struct message *message)
 {
     return message->created_at >= filter->from_ms && message->created_at < filter->until_ms &&
-           ((filter->has & SEARCH_HAS_FILE) == 0 || message->files.len > 0) &&
-           ((filter->has & SEARCH_HAS_IMAGE) == 0 || has_image(message->files)) &&
-           ((filter->has & SEARCH_HAS_LINK) == 0 || has_link(message->text));
+           search_content_of(message, filter->has) == filter->has;
 }
 
 bool search_filter_excludes_older(const struct search_filter *filter, const struct message *message)

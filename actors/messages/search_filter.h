@@ -5,7 +5,7 @@
 
 #include "actors/messages/messages.h"
 
-enum { SEARCH_HAS_LINK = 1, SEARCH_HAS_FILE = 2, SEARCH_HAS_IMAGE = 4, LIMIT_SEARCH_IN = 8 };
+enum { SEARCH_HAS_LINK = 1, SEARCH_HAS_FILE = 2, SEARCH_HAS_IMAGE = 4, SEARCH_HAS_ANY = 7, LIMIT_SEARCH_IN = 8 };
 
 struct search_filter {
     struct bytes in[LIMIT_SEARCH_IN]; /* channels' names as typed, or tags; any of them matches */
@@ -27,6 +27,9 @@ enum err search_filter_set_zone(struct search_filter *filter, struct bytes name,
 
 /* *out: the channel is to be searched. */
 enum err search_filter_covers(const struct search_filter *filter, struct rows *rows, struct id id, bool *out) MUST_USE;
+/* Returns those of the wanted SEARCH_HAS_ bits that the message has. */
+unsigned search_content_of(const struct message *message, unsigned wanted);
+/* Takes the message as it is stored, as a block does: the name of a tagged channel is no link. */
 bool search_filter_matches(const struct search_filter *filter, const struct message *message);
 
 /* Messages are in the order of cluster time, but filters compare dates. These tell from one message that all older

@@ -160,7 +160,7 @@ enum err search_query_parse(struct query_context *ctx, const struct search_in *i
                             struct search_query *out, struct reply *reply)
 {
     struct parser parser = {.ctx = ctx, .query = out, .takes_in = takes_in, .rest = in->q};
-    struct buf hashes = {0};
+    struct buf hashes = {0}, content_hashes = {0};
     *out = (struct search_query){.filter = search_filter_none()};
     enum err err = parse(&parser);
     words_hash_wanted(buf_bytes(&parser.words), &hashes);
@@ -168,6 +168,8 @@ enum err search_query_parse(struct query_context *ctx, const struct search_in *i
     out->quoted = keep(ctx->arena, &parser.quoted);
     out->words = keep(ctx->arena, &parser.words);
     out->hashes = keep(ctx->arena, &hashes);
+    search_hash_content(out->filter.has, &content_hashes);
+    out->content_hashes = keep(ctx->arena, &content_hashes);
     TRY(err);
     if (out->hashes.len == 0 && out->from.len == 0 && !search_filter_is_set(&out->filter)) {
         return reply_invalid(reply, "?q", "no_words", "The query contains no searchable word");
@@ -292,6 +294,13 @@ void search_scope_candidates(const struct search_scope *scope, const struct sear
             out->b[i] |= mentioning.b[i];
         }
     }
+    if (block->has_content && scope->query->content_hashes.len > 0) {
+        struct search_bits having;
+        search_block_find(block, scope->query->content_hashes, &having);
+        for (size_t i = 0; i < ARRAY_LEN(out->b); i++) {
+            out->b[i] &= having.b[i];
+        }
+    }
 }
 
 static bool is_by_author(const struct search_scope *scope, const struct message *message, struct buf *folded)
@@ -323,7 +332,7 @@ static void fold_new_names(const struct search_scope *scope, const struct messag
 
 bool search_scope_matches(const struct search_scope *scope, const struct message *message, struct buf *folded)
 {
-    if (!search_filter_matches(&scope->query->filter, message) || !is_by_author(scope, message, folded)) {
+    if (!is_by_author(scope, message, folded)) {
         return false;
     }
     folded->len = 0;

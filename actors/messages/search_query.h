@@ -8,6 +8,7 @@
 
 struct search_query {
     struct bytes words, hashes;             /* folded; by which blocks are searched */
+    struct bytes content_hashes;            /* of has: */
     struct bytes quoted;                    /* the phrases, folded; each ends with a line feed */
     struct bytes from;                      /* the author's folded name; empty: anybody */
     struct id from_me;                      /* the caller, for from:me */
@@ -34,7 +35,7 @@ enum err search_scope_open(struct query_context *ctx, const struct search_query 
 /* The messages of a block that may match. */
 void search_scope_candidates(const struct search_scope *scope, const struct search_block *block,
                              struct search_bits *out);
-/* `folded` is scratch space. */
+/* Compares the author and the words. `folded` is scratch space. */
 bool search_scope_matches(const struct search_scope *scope, const struct message *message, struct buf *folded);
 
 #endif

@@ -1,6 +1,8 @@
 /* Blocks are made: by an alarm of the partition's leader, one at a time. */
+#include "actors/features.h"
 #include "actors/messages/search.h"
 #include "actors/shared/steps.h"
+#include "actors/window.h"
 #include "node/base/endian.h"
 #include "node/base/walk.h"
 #include "node/base/words.h"
@@ -150,9 +152,10 @@ static enum err newest_edit(struct rows *rows, const struct part *part, struct i
     return none_is_ok(err);
 }
 
-static enum err make_block(struct rows *rows, const struct part *part, struct arena *arena, struct seal_in *out)
+static enum err make_block(struct rows *rows, const struct part *part, bool has_content, struct arena *arena,
+                           struct seal_in *out)
 {
-    struct block_maker *maker = block_maker_new(part->after);
+    struct block_maker *maker = block_maker_new(part->after, has_content);
     struct buf row = {0};
     struct id last, edited;
     enum err err = read_messages(rows, part, maker, &last);
@@ -168,7 +171,7 @@ static enum err make_block(struct rows *rows, const struct part *part, struct ar
 }
 
 /* Makes the next block of an older version again, or says how far there is none. */
-static enum err renew(struct rows *rows, struct arena *arena, struct seal_in *out)
+static enum err renew(struct rows *rows, bool has_content, struct arena *arena, struct seal_in *out)
 {
     struct part part = {.again = true};
     struct id_pair at;
@@ -198,7 +201,7 @@ static enum err renew(struct rows *rows, struct arena *arena, struct seal_in *ou
         memcpy(part.channel.b, at.b, sizeof part.channel.b);
         memcpy(part.until.b, at.b + sizeof part.channel.b, sizeof part.until.b);
         SEAL_SET(out, channel, part.channel);
-        TRY(make_block(rows, &part, arena, out));
+        TRY(make_block(rows, &part, has_content, arena, out));
         at = id_pair(part.channel, out->last); /* it may have fewer messages than the old one */
     }
     buf_add_be(&row, 4, words_version());
@@ -208,7 +211,7 @@ static enum err renew(struct rows *rows, struct arena *arena, struct seal_in *ou
     return OK;
 }
 
-static enum err seal_due(struct rows *rows, int64_t now_ms, struct arena *arena, struct seal_in *out)
+static enum err seal_due(struct rows *rows, int64_t now_ms, bool has_content, struct arena *arena, struct seal_in *out)
 {
     struct part part;
     struct bytes key, value;
@@ -222,18 +225,18 @@ static enum err seal_due(struct rows *rows, int64_t now_ms, struct arena *arena,
     memcpy(channel.b, due.ptr + 8, sizeof channel.b);
     SEAL_SET(out, channel, channel);
     TRY(find_part(rows, channel, &part));
-    TRY(make_block(rows, &part, arena, out));
+    TRY(make_block(rows, &part, has_content, arena, out));
     if (id_is_none(out->last)) {
         SEAL_SET(out, due, due);
     }
     return OK;
 }
 
-enum err search_next_seal(struct rows *rows, int64_t now_ms, struct arena *arena, struct seal_in *out)
+enum err search_next_seal(struct rows *rows, int64_t now_ms, bool has_content, struct arena *arena, struct seal_in *out)
 {
     *out = (struct seal_in){0};
-    enum err err = seal_due(rows, now_ms, arena, out);
-    return err == ERR_NOT_FOUND ? renew(rows, arena, out) : err;
+    enum err err = seal_due(rows, now_ms, has_content, arena, out);
+    return err == ERR_NOT_FOUND ? renew(rows, has_content, arena, out) : err;
 }
 
 /* ---- the procedure ---- */
@@ -242,7 +245,8 @@ static enum err send_seal(struct procedure *p)
 {
     const struct alarm_in *in = p->in;
     struct seal_state *st = p->state;
-    enum err err = search_next_seal(procedure_rows(p, in->partition), p->now_ms, p->arena, &st->seal);
+    const bool has_content = CLUSTER_KNOWS(p->known, SEARCH_CONTENT_SINCE);
+    enum err err = search_next_seal(procedure_rows(p, in->partition), p->now_ms, has_content, p->arena, &st->seal);
     if (err == ERR_NOT_FOUND) {
         return procedure_done(p);
     }

@@ -154,7 +154,7 @@ static enum err check_message(struct rows *rows, const struct search_block *bloc
     if (err != ERR_NOT_FOUND || message->deleted) {
         return none_is_ok(err);
     }
-    search_hash(message, &folded, &hashes);
+    search_hash(message, block->has_content, &folded, &hashes);
     search_block_find(block, buf_bytes(&hashes), &found);
     search_block_add(block, message->id, &wanted);
     err = ERR_CORRUPT;

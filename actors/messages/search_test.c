@@ -12,6 +12,8 @@
 #include "tests/support/world.h"
 
 enum { PEOPLE = 3, CHANNELS = 3, WORDS = 9, VARIANTS = 3, FOUND_MOST = 5000 };
+#define LINK "https://example.org"
+enum { WANTS_LINK = 1U << WORDS };
 static const char *const names[PEOPLE] = {"amy", "bob", "cat"};
 /* Those of a line are the same to a search. The first three are the names of the people. */
 static const char *const words[WORDS][VARIANTS] = {{"amy", "AMY", "amy!"},
@@ -105,6 +107,9 @@ static void add_text(struct model *model, struct buf *out)
         buf_add_str(out, words[some(model, WORDS)][some(model, VARIANTS)]);
         buf_add_char(out, ' ');
     }
+    if (some(model, 4) == 0) {
+        buf_add_str(out, LINK " ");
+    }
     for (int i = some(model, 4) == 0 ? some(model, 400) : 0; i > 0; i--) {
         buf_printf(out, "n%d ", some(model, 100000));
     }
@@ -181,7 +186,9 @@ static void seal(struct model *model, int most)
     model->world.now += LIMIT_SEARCH_SEAL_MS;
     while (most-- > 0) {
         struct seal_in in;
-        enum err err = search_next_seal(&model->world.replicas[0].rows.rows, model->world.now, &arena, &in);
+        const bool has_content = some(model, 3) > 0; /* or as release 0.8.0 did */
+        enum err err =
+            search_next_seal(&model->world.replicas[0].rows.rows, model->world.now, has_content, &arena, &in);
         if (err == ERR_NOT_FOUND) {
             break;
         }
@@ -271,7 +278,8 @@ static bool take_page(struct reply *reply, unsigned wanted, struct buf *cursor, 
         for (int word = 0; word < WORDS; word++) {
             has = has && ((wanted & 1U << word) == 0 || has_word(message.text, word) || mentions_word(&message, word));
         }
-        if (has) {
+        if (has &&
+            ((wanted & WANTS_LINK) == 0 || memmem(message.text.ptr, message.text.len, LINK, strlen(LINK)) != NULL)) {
             assert_true(out->len < FOUND_MOST);
             out->list[out->len++] = (struct finding){message.channel, message.id, message.author_id};
         }
@@ -326,7 +334,11 @@ static void look(struct model *model)
                               &model->world.replicas[0].rows.rows};
     int channel = some(model, CHANNELS + 1);
     unsigned wanted = 0;
-    for (int i = 1 + some(model, 3); i > 0; i--) {
+    if (some(model, 3) == 0) {
+        wanted = WANTS_LINK;
+        buf_add_str(&q, "has:link ");
+    }
+    for (int i = (wanted == 0) + some(model, 3); i > 0; i--) {
         int word = some(model, WORDS);
         wanted |= 1U << word;
         buf_printf(&q, "%s ", words[word][0]);

@@ -92,6 +92,30 @@ def test_other_texts_with_ids_do_not_shorten_a_page():
             assert [one["id"] for one in ben.get(below + "/search?q=needle")["items"]] == [oldest["id"]], below
 
 
+def test_has_reads_only_its_matches_in_indexed_messages():
+    with contextlib.closing(Node("--partitions", "1")) as node:
+        amy = User(node.start())
+        garden = Community(amy)
+        image = expect(amy.client.post(f"/v1/files?name=a.gif&channel={garden.general}", GIF, raw=True), 201)["id"]
+        amy.say(garden.general, "image", files=[image])
+        amy.say(garden.general, "www.file.example", files=[amy.upload(garden.general, "a.txt")])
+        gains, loses = (amy.say(garden.general, text) for text in ("gains", "www.loses.example"))
+        amy.say(garden.general, f"<#{garden.channel('www.tag.example')}>")
+        for _ in range(60):  # more text than one page reads
+            last = amy.say(garden.general, " x" * 7000)
+        amy.call(200, "PATCH", path_of(last), {"text": "an edit starts the indexing"})
+        wait("the messages are indexed", lambda: node.holder.metric("belfry_records", kind="search_blocks") >= 28)
+
+        def first_page(q):
+            return [message["text"] for message in amy.get("/search?q=" + quote(q))["items"]]
+        assert first_page("has:link") == ["www.loses.example", "www.file.example"]
+        assert first_page("has:file") == ["www.file.example", "image"] and first_page("has:image") == ["image"]
+        assert first_page("has:file has:link from:me example") == ["www.file.example"]
+        amy.call(200, "PATCH", path_of(gains), {"text": "www.gains.example"})
+        amy.call(200, "PATCH", path_of(loses), {"text": "loses"})
+        assert first_page("has:link") == ["www.gains.example", "www.file.example"]
+
+
 def test_days_and_tags_in_indexed_messages():
     with contextlib.closing(Node("--partitions", "1")) as node:
         amy, ben = User(node.start()), User(node)
