@@ -101,6 +101,9 @@ TARGETS = [
     Target("restore with 100 ms for each request, s", floor=180),
     Target("restore with 100 ms for each request: more memory, MiB", floor=256),
     Target("CPU per imported user, larger file over smaller", floor=1.5),
+    Target("import of * users: syncs per user", floor=0.15, goal=0.05),
+    Target("CPU per schedule, the last over the first", floor=2, goal=1),
+    Target("webhook of 200 ms with concurrency 100: jobs/s", floor=300, goal=450),
     Target("import of * users: memory of command and node, MiB", floor=256),
 
     Target("replace a node: failed requests", floor=0),

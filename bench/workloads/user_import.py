@@ -1,4 +1,4 @@
-"""The CPU for each user of `belfry import users`, and its memory, at two sizes of the file."""
+"""The CPU and the syncs for each user of `belfry import users`, and its memory, at two sizes of the file."""
 import os
 import subprocess
 import time
@@ -11,6 +11,7 @@ from core.trial import Figures, Row, Trial
 
 HASH = "pbkdf2_sha256$1000000$" + "s" * 22 + "$" + "A" * 43 + "="
 SAMPLE_S = 0.05
+SYNCS = "belfry_log_syncs_total"
 
 
 def add_flags(add: AddFlag) -> None:
@@ -24,11 +25,12 @@ def write_users(path: Path, count: int) -> None:
         file.writelines(f"{n},user{n},user{n}@example.org,true,{HASH},Grace,Hopper,editor\n" for n in range(count))
 
 
-def import_users(server: Belfry, count: int) -> tuple[float, float, float]:
-    """Returns seconds, CPU seconds and MiB: the command's peak RSS plus the node's peak anonymous memory."""
+def import_users(server: Belfry, count: int) -> tuple[float, float, float, float]:
+    """Returns seconds, CPU seconds, syncs and MiB: the command's peak RSS plus the node's peak anonymous memory."""
     node = server.nodes[0]
     path, report = Path(node.dir, "users.csv"), Path(node.dir, "report")
     write_users(path, count)
+    syncs = node.metric(SYNCS)
     with server.metered() as usage, report.open("w") as output:
         began, node_mib = time.monotonic(), server.memory_mib()
         with subprocess.Popen([server.binary, "import", "users", path, "--data", node.data], stdout=output,
@@ -40,17 +42,19 @@ def import_users(server: Belfry, count: int) -> tuple[float, float, float]:
     _, status, own = ended
     if status != 0 or f"created {count}," not in report.read_text():
         raise Failed("the import has failed: " + report.read_text()[-500:])
-    return seconds, usage.cpu_seconds + own.ru_utime + own.ru_stime, node_mib + own.ru_maxrss / 1024
+    cpu_seconds = usage.cpu_seconds + own.ru_utime + own.ru_stime
+    return seconds, cpu_seconds, node.metric(SYNCS) - syncs, node_mib + own.ru_maxrss / 1024
 
 
 def user_import(trial: Trial) -> Figures:
     costs = []
     for count in max(trial.options.imported_users // 10, 1), trial.options.imported_users:
         with trial.started(trial.belfry(1)) as server:
-            seconds, cpu_seconds, mib = import_users(server, count)
+            seconds, cpu_seconds, syncs, mib = import_users(server, count)
         costs.append(1e6 * cpu_seconds / count)
         yield f"import of {count:,} users: users/s", count / seconds
         yield f"import of {count:,} users: CPU per user, µs", costs[-1]
+        yield f"import of {count:,} users: syncs per user", syncs / count
         yield f"import of {count:,} users: memory of command and node, MiB", mib
     yield "CPU per imported user, larger file over smaller", costs[1] / costs[0]
 
