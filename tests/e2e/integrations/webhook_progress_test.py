@@ -289,6 +289,7 @@ def test_concurrency_changes_while_requests_are_open(hook):
     harness.wait("all are acknowledged", lambda: made.get()["acked"] == 100)
 
 
+@pytest.mark.needs("simulation")
 def test_a_hundred_failures_together_take_few_commands_and_one_short_pause(node, hook):
     gate = Gate(503)
     made = hook(range(100), gate, concurrency=100, retry_ms=1000)
