@@ -6,6 +6,9 @@ A baseline that is named by its commit runs with that commit's clients.
 
 The row `flows` runs parents with 1,000 children one after another, at a concurrency of 100, and includes adding the
 jobs. The plain jobs beside them are published in batches of 1,000, each after the last has run.
+
+In the rows `publish_*`, 100 callers each publish one message of 200 bytes after another, with one client. BullMQ's
+call `Queue.add`, in JavaScript in both rows. The rate and the client's CPU time leave out the first second.
 """
 import contextlib
 import functools
@@ -32,6 +35,9 @@ JOBS_PER_SECOND = {1: 1000, 100: 20_000}  # sizes the backlog, by concurrency
 COMMANDS = {"JavaScript": ["node", str(FOLDER / "worker.mjs"), "belfry"],
             "Python": [sys.executable, str(FOLDER / "python_worker.py"), "threads"],
             "asyncio": [sys.executable, str(FOLDER / "python_worker.py"), "asyncio"]}
+CALLERS = 100
+PUBLISHERS = {"JavaScript": ["node", str(FOLDER / "publisher.mjs"), "belfry"],
+              "asyncio": [sys.executable, str(FOLDER / "python_publisher.py")]}
 numbers = itertools.count()
 
 
@@ -84,12 +90,12 @@ def bullmq_backlog(valkey: Servers, count: int) -> Iterator[list[str]]:
     check_and_flush(valkey, count)
 
 
-def check_and_flush(valkey: Servers, count: int) -> None:
+def check_and_flush(valkey: Servers, count: int, query: bytes = b"ZCARD bull:jobs:completed") -> None:
     with socket.create_connection(("127.0.0.1", valkey.ports[0])) as connection, connection.makefile("rb") as replies:
-        connection.sendall(b"ZCARD bull:jobs:completed\r\nFLUSHALL\r\n")
-        completed, _ = replies.readline(), replies.readline()
-    if int(completed[1:]) != count:
-        raise Failed(f"{int(completed[1:])} of {count} jobs are completed")
+        connection.sendall(query + b"\r\nFLUSHALL\r\n")
+        found, _ = replies.readline(), replies.readline()
+    if int(found[1:]) != count:
+        raise Failed(f"{query.decode()} counts {int(found[1:])} of {count} jobs")
 
 
 def run_worker(trial: Trial, *command: object) -> dict[str, float]:
@@ -111,6 +117,36 @@ def jobs(language: str, concurrency: int) -> Callable[[Trial], Figures]:
         yield f"{name}: jobs/s", result["jobs"] / result["seconds"]
         yield f"{name}: worker's CPU per job, µs", 1e6 * result["cpu_seconds"] / result["jobs"]
         yield f"{name}: server's CPU per job, µs", 1e6 * usage.cpu_seconds / count
+    return measure
+
+
+def publishes(language: str) -> Callable[[Trial], Figures]:
+    def measure(trial: Trial) -> Figures:
+        servers = trial.kept(Servers, 1)
+
+        def run_callers(*command: object) -> tuple[dict[str, float], float]:
+            """Returns the program's result, and the server's CPU time in seconds."""
+            servers.drain()
+            with servers.metered() as usage:
+                result = run_worker(trial, *command, trial.seconds, CALLERS)
+            return result, usage.cpu_seconds
+
+        if isinstance(servers, Belfry):
+            topic, token = f"jobs{next(numbers)}", servers.tokens()[0]
+            with contextlib.closing(servers.nodes[0].client(token)) as client:
+                ok(client.put(f"/v1/topics/{topic}", {}))
+                result, server_seconds = run_callers(*PUBLISHERS[language], servers.ports[0], topic, token)
+                if (stored := ok(client.get(f"/v1/topics/{topic}"))["messages"]) != result["total"]:
+                    raise Failed(f"{stored} of {result['total']} messages are stored")
+                ok(client.delete(f"/v1/topics/{topic}"))
+        else:
+            result, server_seconds = run_callers("node", FOLDER / "publisher.mjs", "bullmq", servers.ports[0], "jobs",
+                                                 node_modules())
+            check_and_flush(servers, int(result["total"]), b"LLEN bull:jobs:wait")
+        name = f"{language}, {CALLERS} concurrent publishes"
+        yield f"{name}: messages/s", result["messages"] / result["seconds"]
+        yield f"{name}: client's CPU per message, µs", 1e6 * result["cpu_seconds"] / result["messages"]
+        yield f"{name}: server's CPU per message, µs", 1e6 * server_seconds / result["total"]
     return measure
 
 
@@ -156,4 +192,6 @@ def flows(trial: Trial) -> Figures:
 ROWS = [*(Row(f"javascript_{size}", jobs("JavaScript", size), [Bullmq], rounds=3, seconds=2) for size in (1, 100)),
         *(Row(f"{language.lower()}_{size}", jobs(language, size), rounds=3, seconds=1)
           for language in ("Python", "asyncio") for size in (1, 100)),
-        Row("flows", flows, [Bullmq], rounds=3, seconds=2)]
+        Row("flows", flows, [Bullmq], rounds=3, seconds=2),
+        *(Row(f"publish_{language.lower()}", publishes(language), [Bullmq], rounds=3, seconds=2)
+          for language in PUBLISHERS)]
