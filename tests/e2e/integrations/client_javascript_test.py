@@ -111,7 +111,8 @@ def test_nothing_is_stored_as_an_empty_object(app, node):
           for (const body of [map, new Set([1]), new Blob(["a"]), new DataView(new ArrayBuffer(1)), new Error("e"),
             Promise.resolve(1), new URLSearchParams("a=b"), exactBodies ? /a/ : new ArrayBuffer(1), NaN, -Infinity,
             new Date(NaN), new Set(), () => 1, Object.assign(new Error("e"), { code: 1 }), new Float64Array(1),
-            new Number(NaN), new (class { #cents = 1; get cents() { return this.#cents; } })()]) {
+            new Number(NaN), new (class { #cents = 1; get cents() { return this.#cents; } })(), [undefined], Array(1),
+            [{ toJSON() {} }]]) {
             for (const sent of [body, { to: [body] }]) await assert.rejects(belfry.publish(topic, sent), refused);
             await assert.rejects(api.putSchedule({ topic, name: "s", body: { message: { body } } }), refused);
           }
@@ -128,6 +129,12 @@ def test_nothing_is_stored_as_an_empty_object(app, node):
           assert.ok(Date.parse(ended_at) > 0);
           assert.deepEqual(ended, { id, state: "done", result_lost: "not_json" });
           assert.deepEqual(errors, ["TypeError", "TypeError"]);
+
+          await assert.rejects(api.createReminder({ body: { title: "t", tags: ["a", undefined] } }), /item 1 of/);
+          const withGap = await belfry.publish(topic, {});
+          const gatherer = belfry.worker(topic, "g", () => (gatherer.stop(), Promise.all([1, undefined])));
+          await gatherer.run();
+          assert.deepEqual((await api.getJob({ topic, group: "g", id: withGap })).result, [1, null]);
         }
         for (const body of [new (class Ping {})(), Object.create(null), { at: [new Date()] }, Buffer.from("a"),
           { id: undefined, large: 1e19 }, Object.assign(new Map(map), { toJSON: () => ({}) }), Object(1)]) {

@@ -33,8 +33,12 @@ function wouldBeLost(value) {
   return kind === "Error" || Symbol.iterator in value || Object.keys(value).length === 0;
 }
 
+function refuseUndefined(index) {
+  throw new TypeError(`the item ${index} of a list (undefined) would arrive as null: use null, or leave it out`);
+}
+
 /** A replacer, so it gets what `toJSON` has returned. */
-function checkMember(name, value) {
+function checkValue(name, value) {
   if (typeof value === "bigint") return MARK + value;
   const isInvalidDate = value === null && kindOf(this[name]) === "Date";
   if (isInvalidDate || wouldBeLost(value)) {
@@ -46,8 +50,13 @@ function checkMember(name, value) {
   return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER ? MARK + numberText(value) : value;
 }
 
-function stringify(value) {
-  const text = JSON.stringify(value, checkMember);
+function checkMember(name, value) {
+  return value === undefined && Array.isArray(this) ? refuseUndefined(name) : checkValue.call(this, name, value);
+}
+
+/** In a handler's result, undefined stands for no result, as in what Promise.all returns. A list gets null for it. */
+function stringify(value, isResult = false) {
+  const text = JSON.stringify(value, isResult ? checkValue : checkMember);
   return text?.includes(MARK) ? text.replace(MARKED, "$1") : text;
 }
 
@@ -89,26 +98,29 @@ function isPlain(value) {
 }
 
 /** `place` is the path inside a message's body. Outside of one it is undefined, and the rules of Json apply. */
-function write(value, place, depth) {
+function write(value, place, depth, isResult) {
   if (depth > DEPTH_MAX) throw new TypeError("the value is circular, or nested too deeply");
   if (typeof value === "bigint") return String(value);
   if (Number.isFinite(value)) return numberText(value);
   if (value === null || typeof value === "string" || typeof value === "boolean") return JSON.stringify(value);
   if (Array.isArray(value)) {
-    return `[${Array.from(value, (item, at) => write(item, place && `${place}[${at}]`, depth + 1) ?? "null")}]`;
+    return `[${Array.from(value, (item, at) => write(item, place && `${place}[${at}]`, depth + 1, isResult)
+      ?? (isResult ? "null" : refuseUndefined(at)))}]`;
   }
-  if (typeof value === "object" && isPlain(value) && (place || !value.toJSON)) return writeObject(value, place, depth);
-  if (!place) return stringify(value);
+  if (typeof value === "object" && isPlain(value) && (place || !value.toJSON)) {
+    return writeObject(value, place, depth, isResult);
+  }
+  if (!place) return stringify(value, isResult);
   const kind = typeof value === "number" ? value : value?.constructor?.name ?? typeof value;
   throw new TypeError(`${place} (${kind}) would not arrive unchanged: send JSON values, BigInt, or bytes as the body`);
 }
 
-function writeObject(object, place, depth) {
+function writeObject(object, place, depth, isResult) {
   const bytes = !place && bytesOf(object.body);
   const members = Object.entries(bytes ? { ...object, body: toBase64(bytes), encoding: "base64" } : object);
   const texts = members.filter(([, value]) => value !== undefined).map(([name, value]) => {
     const inner = place ? `${place}.${name}` : name === "body" ? name : undefined;
-    return `${JSON.stringify(name)}:${write(value, inner, depth + 1) ?? "null"}`;
+    return `${JSON.stringify(name)}:${write(value, inner, depth + 1, isResult) ?? "null"}`;
   });
   return `{${texts}}`;
 }
@@ -126,7 +138,7 @@ export const Json = { stringify, parse: parseIntegers };
 
 /** For exactBodies: a message's body may be bytes, and must not change even its type, as a Date would. */
 export const ExactJson = {
-  stringify: value => write(value, undefined, 0),
+  stringify: (value, isResult = false) => write(value, undefined, 0, isResult),
 
   parse(text) {
     const document = parseIntegers(text);

@@ -398,7 +398,7 @@ class Dispatcher {
   #keepResult(held, result) {
     if (result === undefined) return;
     try {
-      const text = this.#client.json.stringify(result);
+      const text = this.#client.json.stringify(result, true);
       if (new TextEncoder().encode(text).length <= RESULT_BYTES) held.result = Json.parse(text); // a copy
       else this.#loseResult(held, "too_large", new RangeError(`it has more than ${RESULT_BYTES} bytes`));
     } catch (error) {
