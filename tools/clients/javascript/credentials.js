@@ -50,8 +50,13 @@ export class Credentials {
       return await attempt(header());
     } catch (error) {
       if (!this.#isRenewable || error.code !== "unauthorized") throw error;
-      if (this.#token === used) await this.#renew(limits);
-      return attempt(header());
+      try {
+        if (this.#token === used) await this.#renew(limits);
+        return await attempt(header());
+      } catch (later) {
+        if (later instanceof BelfryError) later.uncertain ||= error.uncertain;
+        throw later;
+      }
     }
   }
 

@@ -10,7 +10,7 @@ const DECODERS = new Map([["gzip", "gunzip"], ["x-gzip", "gunzip"], ["deflate", 
 const IDLE_SINCE = Symbol("idleSince"), PLACES_MAX = 1_000;
 const builtin = name => globalThis.process.getBuiltinModule(`node:${name}`);
 const verdicts = new WeakMap(), places = new Map();
-let tracing;
+let tracing, httpTracing;
 
 function isNodesFetch(fetch) {
   return Function.prototype.toString.call(fetch).includes("internal/deps/undici");
@@ -31,13 +31,23 @@ function passes(test, object) {
 }
 
 /** False if fetch would act otherwise: a program may at any time replace it, trace it, or give it a proxy. */
-export function suitsNodeHttp({ headers = {}, body }) {
+function isFetchUntouched() {
   const { fetch, process } = globalThis;
   if (!process?.getBuiltinModule || typeof fetch !== "function" || !passes(isNodesFetch, fetch)) return false;
   tracing ??= builtin("diagnostics_channel").channel("undici:request:create");
   return !tracing.hasSubscribers
-    && DISPATCHERS.every(key => !globalThis[key] || passes(isDefaultDispatcher, globalThis[key]))
-    && (body === undefined || typeof body === "string" || body instanceof Uint8Array)
+    && DISPATCHERS.every(key => !globalThis[key] || passes(isDefaultDispatcher, globalThis[key]));
+}
+
+/** True only where the client can tell that no code of the program sees its requests before they are sent. */
+export function areRequestsUnobserved() {
+  if (!isFetchUntouched()) return false;
+  httpTracing ??= builtin("diagnostics_channel").channel("http.client.request.created");
+  return !httpTracing.hasSubscribers;
+}
+
+export function suitsNodeHttp({ headers = {}, body }) {
+  return isFetchUntouched() && (body === undefined || typeof body === "string" || body instanceof Uint8Array)
     && !Object.keys(headers).some(name => FETCH_HEADERS.test(name));
 }
 

@@ -83,7 +83,8 @@ export class Transport {
     }
   }
 
-  /** Repeats a request at one node after another, as far as `request.retry` allows: see generating/operations.py. */
+  /** Repeats a request at one node after another, as far as `request.retry` allows: see generating/operations.py.
+   * `request.onFailure` gets the error of each attempt, and may throw it to end the retries. */
   async send(request) {
     const { retry = "safe", retryForMs = this.retryForMs, signal, endsAt = Infinity, isWanted } = request;
     const deadline = Math.min(performance.now() + retryForMs, endsAt), notBefore = new Map();
@@ -99,6 +100,7 @@ export class Transport {
         return await this.#attempt(node, request);
       } catch (error) {
         if (!(error instanceof BelfryError)) throw error;
+        request.onFailure?.(error);
         if (retry === "delete" && mayBeDone && error.status === 404) {
           return { status: 204, headers: new Headers(), bytes: new Uint8Array() };
         }

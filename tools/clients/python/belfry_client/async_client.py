@@ -12,8 +12,10 @@ from belfry_client.async_worker import AsyncWorker
 from belfry_client.calls import Caller, next_page
 from belfry_client.chat import MessageFilter, Replies
 from belfry_client.credentials import Credentials, SessionStore
+from belfry_client.deadlines import ENDS_AT
 from belfry_client.dispatcher import Settings, log_error
 from belfry_client.flows import read_child_results_async
+from belfry_client.publisher import Publisher
 from belfry_client.stream import Event, EventStream
 from belfry_client.transport import Response, Transport
 
@@ -30,6 +32,7 @@ class AsyncBelfry:
         self._credentials = Credentials(self._transport, key, login, password, refresh_token, on_session, session_store)
         self._caller = Caller(self._transport, self._credentials, exact_bodies)
         self.__replies = Replies(numbered_replies)
+        self.__publisher = Publisher(self._caller)
         self.api = AsyncApi(self._body)
         self.all = AsyncLists(self._items)
 
@@ -96,7 +99,10 @@ class AsyncBelfry:
             return await self.api.send_channel_message(message["channel"], body)
 
     async def publish(self, topic: str, body: Any, **fields: Any) -> str:
-        published = await self._body("publish_messages", {"topic": topic}, {"messages": [{**fields, "body": body}]})
+        message = {**fields, "body": body}
+        if isinstance(topic, str) and ENDS_AT.get() == math.inf and self.send == self.__own_send:
+            return await self.__publisher.publish(topic, message)
+        published = await self._body("publish_messages", {"topic": topic}, {"messages": [message]})
         return str(published["ids"][0])
 
     async def wait_for_job(self, topic: str, group: str, id: str, *, wait: float | None = None,

@@ -11,6 +11,10 @@ READ_BYTES = 65536
 INT_DIGITS_MAX = 4300  # Python's default limit
 
 
+class Encoded(bytes):
+    """A document that is JSON already."""
+
+
 def require_json(value: object, place: str) -> None:
     """Refuses what json.dumps would convert: a tuple, or a key that is no string."""
     if isinstance(value, dict):
@@ -42,6 +46,8 @@ def refuse(value: object) -> NoReturn:
 
 def encode(document: Any, exact: bool = False) -> bytes:
     """Without spaces and escapes, which would count toward the limit of a message."""
+    if isinstance(document, Encoded):
+        return document
     if exact and isinstance(document, dict):
         document = {name: list(map(exact_message, value)) if name in LISTS and isinstance(value, (list, tuple)) else
                     exact_message(value) if name == "message" else value for name, value in document.items()}

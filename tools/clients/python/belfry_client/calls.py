@@ -5,7 +5,7 @@ import math
 import re
 import time
 import uuid
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -60,7 +60,8 @@ class Caller:
     keyless_until: dict[str, float] = dataclasses.field(default_factory=dict)
 
     async def send(self, name: str, parameters: Mapping[str, object] | None, body: Any,
-                   headers: Mapping[str, str] | None, timeout: float | None, retry_for: float | None) -> Response:
+                   headers: Mapping[str, str] | None, timeout: float | None, retry_for: float | None,
+                   on_failure: Callable[[BelfryError], None] | None = None) -> Response:
         if name not in OPERATIONS:
             raise ValueError(f"the API has no operation {name}")
         method, path, retry, sends, returns_json = OPERATIONS[name]
@@ -82,7 +83,7 @@ class Caller:
             else:
                 body = bodies.repeatable(body)
         target = target_of(name, path, parameters or {})
-        request = Request(target, method, own, body, retry, timeout, retry_for, returns_json, retry_body)
+        request = Request(target, method, own, body, retry, timeout, retry_for, returns_json, retry_body, on_failure)
         if retry == "edit" and not own.keys() & {"if-match", "if-none-match"}:
             response = await send_edit(request, self._attempt)
         elif retry == "key" and "idempotency-key" not in own:

@@ -59,8 +59,13 @@ class Credentials:
         except BelfryError as error:
             if not self._shared or error.code != "unauthorized":
                 raise
-        await self._renew(used)
-        return await attempt(self._header())
+            was_uncertain = error.uncertain
+        try:
+            await self._renew(used)
+            return await attempt(self._header())
+        except BelfryError as error:
+            error.uncertain |= was_uncertain
+            raise
 
     async def access_token(self) -> str:
         if self._has_key:

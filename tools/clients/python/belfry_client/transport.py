@@ -44,6 +44,7 @@ class Request:
     retry_for: float | None = None
     returns_json: bool = False
     retry_body: RetryBody | None = None
+    on_failure: Callable[[BelfryError], None] | None = None  # gets each attempt's error; may raise it to end retries
 
 
 @dataclasses.dataclass
@@ -200,6 +201,8 @@ class Transport:
                 sent = True
                 return await self._attempt(node, request)
             except BelfryError as error:
+                if request.on_failure:
+                    request.on_failure(error)
                 if request.retry == "delete" and may_be_done and error.status == 404:
                     return Response(204, Message(), b"")
                 error.uncertain = may_be_done = may_be_done or (sent and error.uncertain)
