@@ -115,6 +115,8 @@ TARGETS = [
     Target("start with the full check: reads for 15 pages", floor=1),
     Target("start after a graceful stop: share of the state file read", floor=0.1),
     Target("start after a graceful stop: time, s", goal=2),
+    Target("start after kill -9 with * @ read beyond the log, MiB", floor=150),
+    Target("start after kill -9 with * @ read in all, MiB", goal=100),
     Target("drain a backlog: jobs/s", "PostgreSQL", floor=1.2, goal=2),
     *(Target(f"{work}: hot write p50 over alone", floor=5, goal=2)
       for work in ("delete a topic", "replace a node", "backup beside requests")),
