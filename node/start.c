@@ -274,6 +274,7 @@ static enum err open_whole(struct node *node, struct waiting_room *room, struct 
     TRY(open_for_writing(node, why, why_cap));
     TRY(compact_if_requested(node, room, open_state));
     state_sizes_init(node->state, recovery->sizes);
+    deferred_check_follow_commits(node);
     backup_directory_inherit(node);
     TRY(load_configurations(node, recovery));
     TRY(recovery_restart_logs(recovery, node->state, node->segments));

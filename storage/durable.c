@@ -12,6 +12,7 @@
 #include "node/base/cond.h"
 #include "node/base/crc32c.h"
 #include "storage/compaction_files.h"
+#include "storage/kill_hint.h"
 #include "storage/write_back.h"
 
 enum { FILE_MAX = 1 << 20, MAGIC_BYTES = 8 };
@@ -38,22 +39,6 @@ struct durable {
 };
 
 /* ---- what happened before ---- */
-
-enum err durable_run_identity(const char *dir, struct buf *out)
-{
-    struct stat st;
-    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
-    char boot[64] = "";
-    if (file == NULL || fgets(boot, sizeof boot, file) == NULL || stat(dir, &st) != 0) {
-        if (file != NULL) {
-            (void)fclose(file);
-        }
-        return ERR_IO;
-    }
-    (void)fclose(file);
-    buf_printf(out, "%.36s %llu\n", boot, (unsigned long long)st.st_dev);
-    return OK;
-}
 
 enum err durable_parse(struct bytes file, unsigned partitions, struct durable_status *out)
 {
@@ -261,6 +246,7 @@ static enum err checkpoint(struct durable *durable, bool flushes_all)
     if (err != OK && !durable_is_postponed(err) && err != ERR_SHUTTING_DOWN && !atomic_load(&durable->failed)) {
         /* A failed sync ends trust in the file: it may never be told again which pages are on disk. No
          * identity of a run matches this one, so the next start goes back to the last point. */
+        kill_hint_revoke(); /* in case the disk refuses that note too */
         atomic_store(&durable->failed, true);
         if (disk_replace(durable->disk, durable->dir, "running", BYTES_LIT("a sync failed\n")) != OK) {
             err = ERR_IO;

@@ -14,6 +14,7 @@
 
 #include "storage/disk.h"
 #include "storage/log_writer.h"
+#include "storage/run_identity.h"
 #include "storage/state_writer.h"
 
 enum durable_start {
@@ -45,8 +46,6 @@ enum err durable_save(struct disk *disk, const char *dir, const char *name, unsi
 /* The same for a state that nobody changes meanwhile: its file, in dir/state_dir, reaches the disk first. */
 enum err durable_save_state(struct disk *disk, const char *dir, const char *state_dir, const char *name,
                             unsigned partitions, struct state *state) MUST_USE;
-/* Names this boot of the machine and the directory's device: one line. */
-enum err durable_run_identity(const char *dir, struct buf *out) MUST_USE;
 /* Marks the directory as in use by this run; and, after a last point, as stopped in order. */
 enum err durable_mark_running(struct disk *disk, const char *dir) MUST_USE;
 enum err durable_mark_clean(struct disk *disk, const char *dir) MUST_USE;

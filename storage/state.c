@@ -83,7 +83,7 @@ static struct state *new_state(const struct state_options *options)
     state->options.dir = state->dir;
     state->books = mem_zalloc(views * sizeof *state->books);
     state->committed = mem_zalloc(views * sizeof *state->committed);
-    state->sizes = mem_zalloc(views * sizeof *state->sizes);
+    state_allocate_sizes(state);
     state->edited = mem_zalloc(views * sizeof *state->edited);
     state->unshown = mem_zalloc(options->partitions * sizeof *state->unshown);
     state->changed = mem_zalloc((size_t)options->partitions * STATE_TABLES * sizeof *state->changed);
@@ -151,6 +151,9 @@ void state_close(struct state *state)
     free(state->books);
     free(state->committed);
     free(state->sizes);
+    free(state->stored_sizes);
+    free(state->next_sizes);
+    kill_hint_free(state->kill_hint);
     free(state->edited);
     free(state->unshown);
     free(state->changed);
@@ -275,8 +278,10 @@ static bool has_no_room(const struct state *state)
     return statvfs(state->options.dir, &st) == 0 && (uint64_t)st.f_bavail * st.f_frsize < NO_ROOM_BYTES;
 }
 
-enum err state_commit_txn(struct state *state, MDB_txn *txn)
+enum err state_commit_txn(struct state *state, MDB_txn *txn, const uint16_t *flushed, size_t flushed_len)
 {
+    state_plan_sizes(state, flushed, flushed_len);
+    kill_hint_before_commit(state->kill_hint);
     errno = 0;
     int rc = mdb_txn_commit(txn);
     /* No call has failed, so the write was short. The disk may have room again by now. */
@@ -287,7 +292,9 @@ enum err state_commit_txn(struct state *state, MDB_txn *txn)
     }
     if (err == OK) {
         state_map_find(state);
+        state_keep_planned_sizes(state);
     }
+    kill_hint_after_commit(state->kill_hint, err);
     return err;
 }
 
@@ -305,7 +312,7 @@ enum err state_commit(struct state *state)
     }
     state_owner_end(&state->writer);
     state_announce_switch(state);
-    err = state_commit_txn(state, state->writer.txn);
+    err = state_commit_txn(state, state->writer.txn, NULL, 0);
     writer_end(state, err == OK);
     return err;
 }

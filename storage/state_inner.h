@@ -73,6 +73,9 @@ struct state {
     /* As the writer's views: of the live slots, then of the stages. */
     struct state_partition *books, *committed;
     struct committed_size *sizes;
+    /* By partition, without the overlays: of the newest commit, and of the one under way. */
+    struct state_size *stored_sizes, *next_sizes;
+    struct kill_hint *kill_hint;         /* NULL: none */
     bool *edited;                        /* in this transaction */
     atomic_uint_fast64_t *changed;       /* by partition, then table: state_changed_index */
     uint8_t *slots, *committed_slots;    /* as the row of ROW_SLOTS */
@@ -117,8 +120,9 @@ static inline struct overlay *state_overlay_of(const struct view *view)
 }
 
 enum err state_load_metadata(struct state *state, MDB_txn *txn);
-/* Tells a full disk from other failures. */
-enum err state_commit_txn(struct state *state, MDB_txn *txn);
+/* `flushed` names the partitions whose overlays the transaction stores; NULL: it has all of the writer's changes. Tells
+ * a full disk from other failures. */
+enum err state_commit_txn(struct state *state, MDB_txn *txn, const uint16_t *flushed, size_t flushed_len);
 enum err state_err_of(int rc);
 /* Whoever meets damage tells it, whatever becomes of the error. */
 enum err state_told(const struct view *view, enum err err);
@@ -184,9 +188,19 @@ struct overlay *state_edit_overlay(struct view *view);
 enum err state_renew_snapshot(struct view_owner *reader);
 void state_release_overlays(struct view_owner *owner);
 
+/* ---- kill_hint.c: `hint` may be NULL ---- */
+void kill_hint_before_commit(struct kill_hint *hint);
+void kill_hint_after_commit(struct kill_hint *hint, enum err result);
+void kill_hint_free(struct kill_hint *hint);
+
 /* ---- state_sizes.c ---- */
+void state_allocate_sizes(struct state *state);
 /* After a commit or abort: publishes what the writer's view has counted, or takes it back. */
 void state_settle_size(struct view *view, bool committed);
+/* Sets next_sizes, for the arguments of state_commit_txn. */
+void state_plan_sizes(struct state *state, const uint16_t *flushed, size_t flushed_len);
+/* After that commit has succeeded. */
+void state_keep_planned_sizes(struct state *state);
 
 /* ---- state_stage.c ---- */
 /* Which slots are live, as the transaction sees it. */

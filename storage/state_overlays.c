@@ -205,7 +205,7 @@ enum err state_flush(struct state *state, const uint16_t *partitions, size_t len
         mdb_txn_abort(txn);
         return err;
     }
-    TRY(state_commit_txn(state, txn));
+    TRY(state_commit_txn(state, txn, partitions, len));
     for (size_t i = 0; i < len; i++) {
         state->committed[partitions[i]] = state->books[partitions[i]];
     }

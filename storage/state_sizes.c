@@ -4,6 +4,14 @@
 #include "storage/state_inner.h"
 #include "storage/state_space.h"
 
+void state_allocate_sizes(struct state *state)
+{
+    size_t partitions = state->options.partitions;
+    state->sizes = mem_zalloc(2 * partitions * sizeof *state->sizes);
+    state->stored_sizes = mem_zalloc(partitions * sizeof *state->stored_sizes);
+    state->next_sizes = mem_zalloc(partitions * sizeof *state->next_sizes);
+}
+
 void state_settle_size(struct view *view, bool committed)
 {
     struct committed_size *size = &view->owner->state->sizes[view - view->owner->views];
@@ -23,6 +31,30 @@ void state_sizes_init(struct state *state, const struct state_size *sizes)
         state->writer.views[i].bytes = i < partitions ? sizes[i].live : sizes[i - partitions].staged;
         state_settle_size(&state->writer.views[i], true);
     }
+    memcpy(state->stored_sizes, sizes, partitions * sizeof *sizes);
+}
+
+void state_plan_sizes(struct state *state, const uint16_t *flushed, size_t flushed_len)
+{
+    const struct view *views = state->writer.views;
+    unsigned partitions = state->options.partitions;
+    for (unsigned p = 0; p < partitions; p++) {
+        uint64_t live = flushed == NULL ? views[p].bytes : state->stored_sizes[p].live;
+        state->next_sizes[p] = (struct state_size){.live = live, .staged = views[partitions + p].bytes};
+    }
+    for (size_t i = 0; flushed != NULL && i < flushed_len; i++) {
+        state->next_sizes[flushed[i]].live = views[flushed[i]].bytes;
+    }
+}
+
+void state_keep_planned_sizes(struct state *state)
+{
+    memcpy(state->stored_sizes, state->next_sizes, state->options.partitions * sizeof *state->stored_sizes);
+}
+
+const struct state_size *state_stored_sizes(const struct state *state)
+{
+    return state->stored_sizes;
 }
 
 struct state_size state_size(const struct state *state, unsigned partition)

@@ -1,5 +1,5 @@
-/* The size of each partition's rows. It is not stored: the check at the start counts it (state_check.h), and the writer
- * keeps it current. */
+/* The size of each partition's rows. The full check counts it (state_check.h), and the writer keeps it current. A start
+ * that defers the check takes it from the hint (verified_file.h). */
 #ifndef BELFRY_STORAGE_STATE_SIZES_H
 #define BELFRY_STORAGE_STATE_SIZES_H
 
@@ -26,6 +26,8 @@ static inline uint64_t state_row_bytes(size_t stored_key_len, size_t stored_valu
 void state_sizes_init(struct state *state, const struct state_size *sizes);
 /* As readers see it. Any thread. */
 struct state_size state_size(const struct state *state, unsigned partition);
+/* By partition, as of the newest commit: without the overlays, and without `written`. For the thread that writes. */
+const struct state_size *state_stored_sizes(const struct state *state);
 /* As state_size, but scaled down if all partitions together take less than their estimates: rows at the end of the tree
  * fill their leaves. So a copy is expected to need no more space than the original. */
 struct state_size state_copy_size(const struct state *state, unsigned partition);

@@ -75,6 +75,7 @@ struct walk {
     uint64_t pages;
     uint64_t unwritten; /* free, and behind the end of the file */
     uint32_t free_list_crc;
+    uint64_t free_list_sum;
 };
 
 static void fault(struct walk *walk, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -458,6 +459,11 @@ static void main_row(struct walk *walk, struct bytes key, struct bytes value)
     walk->file->visit->row(walk->file->visit->ctx, walk->thread, key, value);
 }
 
+uint32_t tree_free_record_crc(struct bytes key, struct bytes value)
+{
+    return crc32c(crc32c(0, key.ptr, key.len), value.ptr, value.len);
+}
+
 /* A record of free pages: how many, then their numbers, highest first. */
 static void free_row(struct walk *walk, struct bytes key, struct bytes value)
 {
@@ -467,6 +473,7 @@ static void free_row(struct walk *walk, struct bytes key, struct bytes value)
         return;
     }
     walk->free_list_crc = crc32c(crc32c(walk->free_list_crc, key.ptr, key.len), value.ptr, 8 * (count + 1));
+    walk->free_list_sum += tree_free_record_crc(key, value);
     for (uint64_t i = 1; i <= count; i++) {
         uint64_t page = get64(value.ptr + 8 * i);
         if (page >= walk->file->pages && page <= walk->file->meta.last_page) {
@@ -690,6 +697,7 @@ enum err tree_walk(const char *path, const struct tree_visit *visit, struct tree
             walk_free(&walk);
             check_tail(&walk);
             out->free_list_crc = walk.free_list_crc;
+            out->free_list_sum = walk.free_list_sum;
         }
     }
     close_walk(&walk);

@@ -48,10 +48,14 @@ struct tree_visit {
 struct tree_stats {
     uint64_t txn, pages, rows, file_bytes;
     uint32_t free_list_crc;
+    uint64_t free_list_sum; /* of tree_free_record_crc, so that a writer can keep it current */
 };
 
 /* Reads the whole file. OK also when faults were told; ERR_NOT_FOUND, ERR_IO, ERR_SHUTTING_DOWN (cancelled). */
 enum err tree_walk(const char *path, const struct tree_visit *visit, struct tree_stats *out) MUST_USE;
+
+/* The checksum of one record of the free list. */
+uint32_t tree_free_record_crc(struct bytes key, struct bytes value);
 
 /* The transaction a saved meta page belongs to; false when it is none. */
 bool tree_meta_txn(struct bytes meta, uint64_t *out);

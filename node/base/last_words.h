@@ -14,6 +14,11 @@ void check_set_unwinder(check_unwinder *unwind);
 struct log;
 void log_failed_check(struct log *log, const char *msg, const char *text);
 
+/* Sets what runs first when a CHECK or a fatal signal ends the process (log_last_words). It must be async-signal-safe.
+ */
+typedef void log_fatal_handler(void);
+void log_on_fatal(log_fatal_handler *handler);
+
 /* Runs when mem_alloc or a relative fails, before the last words. A command whose memory depends on its input can end
  * the process here. It must not allocate. */
 typedef void mem_exhausted(void);

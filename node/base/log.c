@@ -511,8 +511,24 @@ static void say_last(const char *why)
     }
 }
 
+static log_fatal_handler *_Atomic on_fatal;
+
+void log_on_fatal(log_fatal_handler *handler)
+{
+    on_fatal = handler;
+}
+
+static void run_fatal_handler(void)
+{
+    log_fatal_handler *handler = on_fatal;
+    if (handler != NULL) {
+        handler();
+    }
+}
+
 static void on_failed_check(const char *why)
 {
+    run_fatal_handler();
     activity_crashed();
     say_last(why);
 }
@@ -520,6 +536,7 @@ static void on_failed_check(const char *why)
 static void on_fault(int number)
 {
     char why[64] = "signal ";
+    run_fatal_handler();
     (void)strcat(why, sigabbrev_np(number));
     if (number != SIGBUS) { /* that is a fault of the disk or the memory */
         activity_crashed();

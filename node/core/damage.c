@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "storage/kill_hint.h"
+
 enum { FINDINGS_MAX = 100, TEXT_BYTES = 300 };
 
 struct damage {
@@ -56,6 +58,7 @@ static bool is_known(const struct damage *damage, enum damage_part part, const c
 void damage_add(struct damage *damage, enum damage_part part, int partition, const char *text)
 {
     CHECK(partition < (int)damage->partitions_len);
+    kill_hint_revoke(); /* findings are only in memory, so the next start must make them again */
     CHECK(pthread_mutex_lock(damage->mutex) == 0);
     if (damage->len < FINDINGS_MAX && !is_known(damage, part, text)) {
         struct finding *finding = &damage->findings[damage->len++];

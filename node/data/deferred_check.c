@@ -8,11 +8,13 @@
 
 #include "node/admission/memory.h"
 #include "node/base/cond.h"
+#include "node/base/last_words.h"
 #include "node/core/damage.h"
 #include "node/core/metrics.h"
 #include "node/data/compact.h"
 #include "node/data/snapshot_expiry.h"
 #include "storage/disk.h"
+#include "storage/kill_hint.h"
 #include "storage/state_check.h"
 #include "storage/state_space.h"
 #include "storage/verified_file.h"
@@ -24,11 +26,14 @@ enum {
     CHECKED_FIRST_BYTES_MAX = 128 << 20, /* about a second on a cloud volume */
     BURST_NS = 5000000,
     REST_NS_MAX = 1000000000, /* the process may have been stalled */
+    READY_WAIT_MS = 5000,     /* a node without a quorum never gets ready */
+    READY_POLL_MS = 50,
     RETRY_S = 600
 };
 
 struct deferred_check {
     struct node *node;
+    struct kill_hint *kill_hint; /* NULL in a node that has started read-only */
     pthread_t thread;
     bool has_thread;
     atomic_uint_fast64_t checked_bytes, total_bytes;
@@ -57,10 +62,15 @@ static struct deferred_check *check_of(const struct node *node)
 
 /* ---- the hint ---- */
 
+/* After a reboot, a state that fits in memory is not in memory. */
+static uint64_t checked_first_bytes(void)
+{
+    return MIN(memory_budget(), (uint64_t)CHECKED_FIRST_BYTES_MAX);
+}
+
 static bool is_enabled(const struct node *node)
 {
-    /* After a reboot, a state that fits in memory is not in memory. */
-    return verified_file_is_needed(node->config.data, MIN(memory_budget(), (uint64_t)CHECKED_FIRST_BYTES_MAX));
+    return verified_file_is_needed(node->config.data, checked_first_bytes());
 }
 
 /* A compaction reads every page through LMDB, and then deletes the original, so it needs a verified file. */
@@ -72,6 +82,21 @@ struct state_size *deferred_check_take_hint(const struct node *node)
     }
     free(sizes);
     return NULL;
+}
+
+void deferred_check_follow_commits(struct node *node)
+{
+    check_of(node)->kill_hint = kill_hint_new(node->config.data, node->state, checked_first_bytes());
+    log_on_fatal(kill_hint_revoke);
+}
+
+/* A full check has ended. If it has found anything, the hint is revoked by now. */
+static void finish(struct deferred_check *check)
+{
+    if (check->kill_hint != NULL) {
+        kill_hint_allow(check->kill_hint);
+    }
+    damage_set_unchecked(check->node->damage, false);
 }
 
 void deferred_check_leave_hint(const struct node *node)
@@ -102,6 +127,16 @@ static void rest(struct deferred_check *check, int64_t ns)
         result = pthread_cond_timedwait(&check->stop_signal, &check->mutex, &deadline);
     }
     CHECK(pthread_mutex_unlock(&check->mutex) == 0);
+}
+
+/* The replay of the log gets the disk first. */
+static void wait_until_ready(struct deferred_check *check)
+{
+    const struct node *node = check->node;
+    for (int ms = 0; ms < READY_WAIT_MS && !atomic_load(&node->ready) && !damage_any(node->damage);
+         ms += READY_POLL_MS) {
+        rest(check, READY_POLL_MS * 1000000LL);
+    }
 }
 
 /* The file's growth since the node's start that new rows do not explain. It is 0 while this attempt has not grown the
@@ -186,11 +221,12 @@ static void *run_thread(void *arg)
     struct deferred_check *check = arg;
     struct node *node = check->node;
     (void)pthread_setname_np(pthread_self(), "deferred-check");
+    wait_until_ready(check);
     do {
         enum err err = attempt(check);
         if (err == OK) {
             bool is_intact = check->finding[0] == 0;
-            damage_set_unchecked(node->damage, false);
+            finish(check);
             log_text(node->log, is_intact ? LOG_INFO : LOG_ERROR, "deferred check finished", "%s",
                      is_intact ? "the state is intact" : check->finding);
             break;
@@ -211,10 +247,11 @@ static void *run_thread(void *arg)
 static void run(struct node *node)
 {
     struct deferred_check *check = check_of(node);
+    check->node = node;
     if (!damage_is_unchecked(node->damage)) {
+        finish(check);
         return;
     }
-    check->node = node;
     check->start_file_bytes = state_file_bytes(node->state);
     check->start_used_bytes = state_used_bytes(node->state);
     atomic_store(&check->total_bytes, check->start_used_bytes);

@@ -67,6 +67,12 @@ static bool is_point_believed(const struct recovery *recovery)
             (recovery->belief == BELIEVE_THE_RUN && recovery->status.start == DURABLE_CRASHED));
 }
 
+/* After a crash of the operating system, a disk that ignores flushes may have lost any page. */
+static bool is_file_as_left(const struct durable_status *status)
+{
+    return status->has_point && (status->start == DURABLE_CLEAN || status->start == DURABLE_KILLED);
+}
+
 static enum err check_state(struct recovery *recovery)
 {
     char path[PATH_MAX];
@@ -392,7 +398,7 @@ enum err recovery_run(struct recovery *recovery)
     recovery->begin_term = mem_zalloc(count * sizeof *recovery->begin_term);
     recovery->restart_log = mem_zalloc(count * sizeof *recovery->restart_log);
     TRY(read_last_run(recovery));
-    recovery->is_deferred = recovery->hinted_sizes != NULL && recovery->status.start == DURABLE_CLEAN;
+    recovery->is_deferred = recovery->hinted_sizes != NULL && is_file_as_left(&recovery->status);
     if (recovery->is_deferred) {
         memcpy(recovery->sizes, recovery->hinted_sizes, count * sizeof *recovery->sizes);
     }

@@ -32,8 +32,8 @@ struct recovery {
     void *ctx;
     atomic_uint_fast64_t *bytes_read; /* NULL, or a counter of progress: pages of the state, payloads of the log */
     size_t memory_bytes;              /* as in struct state_check */
-    /* NULL, or the sizes from a valid hint (deferred_check.h). After a graceful stop the state then gets only the quick
-     * check, unless anything turns out to be corrupt. */
+    /* NULL, or the sizes from a valid hint (deferred_check.h). After a graceful stop or a kill the state then gets only
+     * the quick check, unless anything turns out to be corrupt. */
     const struct state_size *hinted_sizes;
 
     /* The results. */

@@ -20,6 +20,7 @@
 #include "storage/map_size.h"
 #include "storage/partition_metadata.h"
 #include "storage/state_drop.h"
+#include "storage/verified_file.h"
 
 enum { SALVAGE_BATCH = 5000 };
 
@@ -493,7 +494,8 @@ static int recover_locked(const char *data)
                       version_release());
         return 1;
     }
-    if (!fail("the recovery is incomplete", recover(data, &identity))) {
+    if (!fail("the file " VERIFIED_FILE " cannot be deleted", verified_file_remove(data)) ||
+        !fail("the recovery is incomplete", recover(data, &identity))) {
         return 1;
     }
     bool whole = is_whole(data, &identity, &later);

@@ -1,4 +1,4 @@
-/* Checks a data directory without changing it: `belfry verify --data DIR` (repair.h). */
+/* Checks a data directory without changing its data: `belfry verify --data DIR` (repair.h). */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -12,6 +12,7 @@
 #include "node/data/volume.h"
 #include "storage/partition_metadata.h"
 #include "storage/state_drop.h"
+#include "storage/verified_file.h"
 
 static const char *const start_names[] = {[DURABLE_FRESH] = "none",
                                           [DURABLE_CLEAN] = "graceful shutdown",
@@ -96,6 +97,9 @@ int repair_verify(const char *data, bool with_invariants)
     if (child < 0) {
         (void)fprintf(stderr, "belfry: cannot start a process: %s\n", strerror(errno));
         return 2;
+    }
+    if (WIFSIGNALED(status) || WEXITSTATUS(status) == 1) {
+        (void)verified_file_remove(data); /* the next start must not serve before it has found the same */
     }
     if (WIFSIGNALED(status)) {
         (void)printf("damaged\nstate: reading it crashed (%s)\n", strsignal(WTERMSIG(status)));

@@ -33,7 +33,8 @@ target_sources(test_hooks PRIVATE hooks/busy_writer.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=flush_policy_add_time LINKER:--wrap=flush_policy_end_period)
 
 target_sources(test_hooks PRIVATE hooks/deferred_check.c)
-target_link_options(test_hooks INTERFACE LINKER:--wrap=verified_file_is_needed LINKER:--wrap=state_check_run)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=verified_file_is_needed LINKER:--wrap=state_check_run
+                                         LINKER:--wrap=kill_hint_new)
 
 target_sources(test_hooks PRIVATE hooks/rehearse.c)
 foreach(symbol apply_command cold_reads_are_possible getrusage run_due_reduce)

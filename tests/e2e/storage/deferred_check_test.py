@@ -1,8 +1,9 @@
-"""A start defers the check of a large state only after a verified, graceful run, and then makes up for it."""
+"""A start defers the check of a large state only after a verified run that was stopped or killed, and then runs it."""
 import contextlib
 import os
 import re
 import shutil
+import signal
 from pathlib import Path
 
 import pytest
@@ -10,9 +11,10 @@ import pytest
 from deferred_checks import INTACT, check_held, defer_at_any_size, hint, start_defers, wait_checked
 from harness import Cluster, Node, wait
 from harness.bulk import post_all
-from harness.cli import operate
+from harness.cli import belfry, operate
 from harness.client import expect
 from harness.metrics import Metrics
+from releases import LAST_RELEASE, release_binary
 from state_pages import PAGE, StatePages, overwrite_silently, state_file
 from topics import Topic
 
@@ -44,6 +46,19 @@ def stopped():
         node.stop()
         assert hint(node).exists()
         yield node
+
+
+def kill_after_the_check(node):
+    wait_checked(node.start())
+    node.kill()
+    assert hint(node).exists()
+
+
+@pytest.fixture(params=["stopped", "killed"])
+def ended(request, stopped):
+    if request.param == "killed":
+        kill_after_the_check(stopped)
+    return stopped
 
 
 def io_counts(node):
@@ -80,6 +95,37 @@ def test_below_128_mib_only_a_state_above_the_memory_budget_is_deferred():
         assert node.metric("belfry_state_check_remaining_bytes") == node.metric("belfry_corrupt") == 0
 
 
+@pytest.mark.release
+@pytest.mark.real_time("it reads a node's /proc")
+def test_a_state_that_has_outgrown_the_limit_in_its_first_run_is_not_read_after_a_kill():
+    with contextlib.closing(defer_at_any_size(Node(*SMALL, "--memory-mib", "64"))) as node:
+        node.prefix = []  # the real conditions
+        topic, published = Topic(node.start().signup("amy")), 0
+        assert not hint(node).exists()
+        while state_file(node.data).stat().st_size < 70 * MIB:
+            topic.publish(*["x" * 60_000] * 10)
+            published += 10
+        node.kill()
+        log_bytes = sum(segment.stat().st_size for segment in Path(node.data, "log").glob("*.seg"))
+        with check_held(node):
+            assert start_defers(node)
+            assert io_counts(node)["rchar"] - log_bytes < 7 * MIB
+            assert expect(node.login("amy").get(topic.path), 200)["messages"] == published
+        wait_checked(node)
+        assert node.metric("belfry_corrupt") == 0
+
+
+def test_each_start_after_a_kill_gets_the_exact_sizes(stopped):
+    """The test build counts them too, and crashes if they differ. Each kill leaves rows that are only in the log."""
+    for _ in range(3):
+        assert start_defers(stopped)
+        wait_checked(stopped)
+        amy = stopped.login("amy")
+        expect(amy.delete(fill(amy)), 204)
+        stopped.kill()
+    assert start_defers(stopped)
+
+
 @pytest.mark.tsan
 def test_a_check_beside_writes_passes_and_earns_the_next_hint(stopped):
     stopped.prefix = ["env", "DEFERRED_CHECK_READ_MS=20"]
@@ -110,9 +156,9 @@ def stop_before_the_check_ends(node):
     assert "the deferred check had not finished" in node.log_text()
 
 
-def kill_after_the_check(node):
-    wait_checked(node.start())
-    node.kill()
+def kill_before_the_check_ends(node):
+    with check_held(node):
+        node.start().kill()
 
 
 def crash_that_keeps_the_hint(node):
@@ -152,7 +198,7 @@ def request_compaction(node):
 
 @pytest.mark.tsan
 def test_the_start_checks_first_unless_the_last_run_vouches_for_this_file(stopped):
-    for event in (stop_before_the_check_ends, kill_after_the_check, crash_that_keeps_the_hint, fail_to_start,
+    for event in (stop_before_the_check_ends, kill_before_the_check_ends, crash_that_keeps_the_hint, fail_to_start,
                   touch_the_state, copy_the_state, bring_an_old_hint_back, truncate_the_hint, request_compaction):
         assert hint(stopped).exists()
         event(stopped)
@@ -160,6 +206,65 @@ def test_the_start_checks_first_unless_the_last_run_vouches_for_this_file(stoppe
         stopped.stop()
     operate(stopped, "verify", "--invariants")  # it changes nothing
     assert start_defers(stopped)
+
+
+@pytest.mark.tsan
+def test_the_start_after_a_kill_checks_first_unless_the_hint_fits(stopped):
+    for event in (crash_that_keeps_the_hint, copy_the_state, bring_an_old_hint_back, truncate_the_hint,
+                  request_compaction, lambda node: hint(node).unlink(), fail_to_start):
+        kill_after_the_check(stopped)
+        event(stopped)
+        assert not start_defers(stopped), event.__name__
+        stopped.kill()
+    operate(stopped, "verify", "--invariants")
+    assert start_defers(stopped)
+
+
+@pytest.mark.release  # a sanitizer has its own handlers
+@pytest.mark.real_time("the simulation delivers no fatal signal")
+@pytest.mark.parametrize("number", [signal.SIGSEGV, signal.SIGBUS, signal.SIGABRT], ids=lambda number: number.name)
+def test_the_start_after_a_fatal_signal_checks_first(stopped, number):
+    wait_checked(stopped.start())
+    assert hint(stopped).exists()
+    stopped.expect_crash(b"signal")
+    stopped.send_signal(number)
+    stopped.wait_for_exit(-number)
+    assert not start_defers(stopped)
+
+
+def test_a_kill_does_not_erase_what_a_request_has_found(stopped):
+    wait_checked(stopped.start())
+    amy = stopped.login("amy")
+    with open(state_file(stopped.data), "r+b") as file:
+        for found in re.finditer(MARK.encode(), file.read()):
+            os.pwrite(file.fileno(), b"F", found.start())
+    assert amy.get(stopped.reminder).status == 503
+    stopped.kill()
+    assert not start_defers(stopped) and stopped.metric("belfry_corrupt") == 1
+
+
+def test_the_start_checks_first_after_verify_has_found_corruption(ended):
+    flip(ended, marked_row)
+    belfry("verify", "--data", ended.data, status=1)
+    assert not start_defers(ended) and ended.metric("belfry_corrupt") == 1
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+@pytest.mark.real_time("it runs the last release")
+def test_the_last_release_deletes_the_hint_of_a_killed_node():
+    with contextlib.closing(Node(*SMALL, binary=release_binary(LAST_RELEASE))) as node:
+        node.start().signup("amy")
+        operate(node, "upgrade", "hold")
+        node.stop()
+        reminder = fill(defer_at_any_size(node).start().login("amy"))
+        node.kill()
+        assert hint(node).exists()
+        node.binary = release_binary(LAST_RELEASE)
+        assert not start_defers(node) and not hint(node).exists()
+        expect(node.login("amy").get(reminder), 200)
+        node.kill()
+        assert not start_defers(defer_at_any_size(node))
 
 
 def last_byte_of(prefix):
@@ -170,18 +275,21 @@ def last_byte_of(prefix):
     pytest.param(last_byte_of(b"\0\0"), id="partition 0"),
     pytest.param(last_byte_of(b"\0\2\0"), id="metadata row"),
     pytest.param(lambda pages: 104 + max((0, PAGE), key=lambda at: pages.number(at + 144, 8)), id="meta page")])
-def test_what_a_node_needs_to_serve_is_checked_first(stopped, where):
-    flip(stopped, marked_row)
-    flip(stopped, where)
-    assert not start_defers(stopped)
-    assert stopped.metric("belfry_corrupt") == 1
-    assert re.search(r"partition [12]: checksum mismatch in a row of table [1-9]", stopped.log_text())
+def test_what_a_node_needs_to_serve_is_checked_first(ended, where):
+    flip(ended, marked_row)
+    flip(ended, where)
+    assert not start_defers(ended)
+    assert ended.metric("belfry_corrupt") == 1
+    assert re.search(r"partition [12]: checksum mismatch in a row of table [1-9]", ended.log_text())
 
 
-def test_a_free_list_that_names_a_live_page_is_found_before_that_is_overwritten(stopped):
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_a_free_list_that_names_a_live_page_is_found_before_that_is_overwritten(stopped, end):
     stopped.start().login("amy")
     wait_checked(stopped)
     stopped.stop()
+    wait_checked(stopped.start())
+    getattr(stopped, end)()
     pages = StatePages(stopped.data)
     record = max(pages.free_list.values(), key=lambda value: pages.number(value.start, 8))
     live_page = marked_row(pages) // PAGE
@@ -191,12 +299,15 @@ def test_a_free_list_that_names_a_live_page_is_found_before_that_is_overwritten(
 
 
 @pytest.mark.tsan
-def test_a_finding_quarantines_a_single_node_until_it_is_recovered(stopped):
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_a_finding_quarantines_a_single_node_until_it_is_recovered(stopped, end):
+    wait_checked(stopped.start())
+    getattr(stopped, end)()
     flip(stopped, marked_row)
     assert start_defers(stopped)
     wait("the scrub reports it", lambda: stopped.metric("belfry_scrub_corrupt_total", kind="state") == 1)
     assert "checksum mismatch" in stopped.probe("/readyz")[1]
-    stopped.stop()
+    getattr(stopped, end)()
     assert not start_defers(stopped) and stopped.metric("belfry_corrupt") == 1
     stopped.stop()
     operate(stopped, "recover", "--accept-loss")
@@ -204,13 +315,16 @@ def test_a_finding_quarantines_a_single_node_until_it_is_recovered(stopped):
 
 
 @pytest.mark.release
-def test_a_finding_rebuilds_a_node_of_a_cluster():
+@pytest.mark.parametrize("end", ["stop", "kill"])
+def test_a_finding_rebuilds_a_node_of_a_cluster(end):
     with Cluster(3, *SMALL, start=False) as cluster:
         node = defer_at_any_size(cluster.nodes[1])
         cluster.start()
         amy = cluster.signup(1, "amy")
         reminder, old_id = fill(amy), node.identity()
         node.stop()
+        wait_checked(node.start())
+        getattr(node, end)()
         flip(node, marked_row)
         node.launch()
         cluster.wait("the node is rebuilt", lambda: node.is_ready() and node.identity() != old_id, 60)

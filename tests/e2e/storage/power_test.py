@@ -20,6 +20,7 @@ import unittest
 import pytest
 
 from belfry import Node
+from deferred_checks import STARTED, defer_at_any_size, start_defers
 from harness import preload, wait
 from harness.cli import belfry
 from power_journal import CREATE, DIR_SYNC_END, MKDIR, RENAME, SYNC_BEGIN, SYNC_END, UNLINK, WRITE, Disk, journal
@@ -34,7 +35,7 @@ class Recording:
 
     def __init__(self, seed):
         self.chance = random.Random(seed)
-        self.node = Node(*FLAGS)
+        self.node = defer_at_any_size(Node(*FLAGS))
         os.makedirs(self.node.data)
         self.path = tempfile.mktemp(prefix="power-", dir="/dev/shm" if os.path.isdir("/dev/shm") else None)
         os.environ.update(POWER_JOURNAL=self.path, POWER_DIR=self.node.data)
@@ -98,6 +99,7 @@ class Recording:
             except BaseException:
                 stop.set()
                 raise
+            wait("the check ends", lambda: self.node.metric("belfry_state_check_pending") == 0)
             if round_ % 3 == 0:
                 self.kill()
             stop.set()
@@ -149,7 +151,8 @@ def check_image(recording, at, disk, node):
                 return "group %d went back from %s to %s" % (group, hard, seen[group])
     elif disk.hard:
         return "hard states were synced, and the log is gone"
-    node.start()
+    if start_defers(node):  # even after a graceful stop, an image is a copy
+        return "the start has deferred its check"
     if node.client().get("/readyz").status != 200:
         return node.client().get("/readyz").text
     if at < recording.signed:
@@ -191,7 +194,7 @@ class Power(unittest.TestCase):
     def worker(self, recording, moments, seed, share, out):
         chance, failures, started = random.Random(seed * 2 + share), [], 0
         disk = Disk(os.path.realpath(recording.node.data))
-        node = Node(*FLAGS)
+        node = defer_at_any_size(Node(*FLAGS))
         todo = iter(moments[share::2])
         at = next(todo, None)
         for end, op, inode, offset, data, path in journal(recording.path):
@@ -224,6 +227,7 @@ class Power(unittest.TestCase):
         self.addCleanup(recording.close)
         recording.run(7)
         self.assertTrue(recording.made, "no write was acknowledged")
+        self.assertEqual(recording.node.log_text().count(STARTED), 5)  # after three kills and two stops
         moments = self.moments(recording, random.Random(seed))
         print("seed", seed, "images", IMAGES, "journal", recording.end >> 20, "MiB, acknowledged", len(recording.made), "deleted", len(recording.deleted))
         children = []

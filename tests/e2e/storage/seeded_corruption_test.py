@@ -1,4 +1,4 @@
-"""Seeded corruptions of a stopped node's state, which change neither its inode nor its modification time.
+"""Seeded corruptions of a stopped or killed node's state, which change neither its inode nor its modification time.
 
 The check in file order and the deferred check must refuse exactly what the last release refuses. While the deferred
 check waits, no wrong row may reach a backup or a new replica, and the node may crash once at most.
@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from deferred_checks import FINISHED, INTACT, STARTED, check_held, defer_at_any_size, start_defers, wait_checked
+from deferred_checks import FINISHED, INTACT, STARTED, check_held, defer_at_any_size, hint, start_defers, wait_checked
 from harness import Node, free_ports, wait
 from harness.bulk import get_all, post_all
 from harness.cli import belfry, succeeds
@@ -23,7 +23,7 @@ from releases import LAST_RELEASE, release_binary
 from state_pages import KINDS, NODE_HEADER, StatePages, corrupt, overwrite_silently, state_file
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("history")]
-CORRUPTIONS = int(os.environ.get("CORRUPTIONS", 5))
+CORRUPTIONS = int(os.environ.get("CORRUPTIONS", 5))  # for each way to end
 FLAGS = ("--partitions", "2", "--workers", "1", "--log-segment-kib", "256", "--log-keep-mib", "0",
          "--checkpoint-interval-ms", "100", "--election-timeout-ms", "400")
 EXPIRING_TABLE = 2  # the results of recent commands
@@ -33,9 +33,9 @@ READ_ONLY = "the data is corrupt", "storage_failed"  # a read or a flush has met
 class Victim:
     """A single node with a valid hint, whose directory can be put back."""
 
-    def __init__(self, node):
+    def __init__(self, node, end):
         self.node, self.outcomes = node, collections.Counter()
-        self.old_statuses = {}
+        self.old_statuses, self.end = {}, end
         node.peer_listen = f"127.0.0.1:{free_ports(1)[0]}"
         node.flags += ["--join", node.peer_listen]
         user = node.start().signup("amy")
@@ -48,13 +48,13 @@ class Victim:
             expect(user.patch(path, {"title": "second"}), 200)
         settle(node)
         wait_checked(node)
-        node.stop()
+        end(node)
         self.pages = StatePages(node.data)
         self.tables = {name: rows for name, rows in self.pages.tables().items()
                        if len(rows) > 100 and name[1] != EXPIRING_TABLE}
         (self.partition,) = {partition for partition, _ in self.tables}
         self.saved, self.inode = Path(node.dir, "saved"), Path(node.dir, "inode")
-        shutil.copytree(node.data, self.saved, ignore=shutil.ignore_patterns("spare"))
+        shutil.copytree(node.data, self.saved, ignore=shutil.ignore_patterns("spare", "belfry.sock"))
         os.link(state_file(node.data), self.inode)
         self.key = Path(node.dir, "key")
         self.key.write_text("ab" * 32 + "\n")
@@ -69,7 +69,7 @@ class Victim:
 
     def corrupt(self, number):
         """Returns the exit status of `belfry verify` of the last release."""
-        chance = random.Random(f"{os.environ.get('SEED')} {number}")
+        chance = random.Random(f"{os.environ.get('SEED')} {number} {self.end.__name__}")
         self.reset(corrupt(KINDS[number % len(KINDS)], self.pages, self.earlier, chance))
         if number not in self.old_statuses:
             self.old_statuses[number] = belfry("verify", "--data", self.node.data, binary=self.old_binary).returncode
@@ -150,10 +150,18 @@ class Victim:
                     break
 
 
-@pytest.fixture(scope="module")
-def victim():
+def kill_when_flushed(node):
+    """Rows that are only in the log would reach a backup, but not the model of the state file."""
+    node.stop()
+    wait_checked(node.start())
+    settle(node)
+    node.kill()
+
+
+@pytest.fixture(scope="module", params=[Node.stop, kill_when_flushed], ids=["stopped", "killed"])
+def victim(request):
     with contextlib.closing(defer_at_any_size(Node(*FLAGS))) as node:
-        victim = Victim(node)
+        victim = Victim(node, request.param)
         victim.old_binary = release_binary(LAST_RELEASE)
         yield victim
         print("\n" + "\n".join(f"{count:5} {outcome}" for outcome, count in sorted(victim.outcomes.items())))
@@ -196,6 +204,8 @@ each_corruption = pytest.mark.parametrize("number", range(CORRUPTIONS),
 def test_both_checks_refuse_what_the_release_refuses(victim, number):
     status = victim.corrupt(number)
     belfry("verify", "--data", victim.node.data, status=status)
+    assert hint(victim.node).exists() == (status == 0)
+    victim.corrupt(number)
     victim.start_deferring(may_crash=status != 0)
     found = victim.verdict()
     victim.outcomes[f"idle: found {found or 'nothing'}"] += 1

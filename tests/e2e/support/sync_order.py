@@ -22,6 +22,8 @@ from power_journal import Record
 # Files that may be lost or come back: locks, text logs, reserved space and hints.
 VOLATILE = re.compile(r"/(lock|[^/]*\.lock|belfry\.sock|data/(logs|history)(/.*)?|spare|clock|compact\.request"
                       r"|state/applied)$")
+# What is written to these counts only until a reboot. The hint of a graceful stop gets its name by a rename.
+FOR_THIS_BOOT = re.compile(r"/(lock\.mdb|state/verified)$")
 # Deletions that the next start or cleanup repeats.
 GARBAGE = re.compile(r"\.(tmp|free)$|/files/[^/]*$|/state\.none$")
 # Renames that are repeated after a crash while the file `recovered` exists, so their order does not matter.
@@ -70,7 +72,7 @@ class Checker:
     def create(self, record: Record) -> None:
         own = self.pending[record.thread]
         self.require((change for change in own if change.kind == "rename"), f"before the creation of {record.path}")
-        if not record.path.endswith("/lock.mdb"):
+        if not FOR_THIS_BOOT.search(record.path):
             own.add(Change("creation", record.path))
 
     def write(self, record: Record) -> None:
@@ -78,7 +80,7 @@ class Checker:
         if SEGMENT.search(record.path):
             earlier = {change for change in own if change.path == record.path and change.kind != "creation"}
             self.require(earlier, "before the next write")
-        if not record.path.endswith("/lock.mdb"):
+        if not FOR_THIS_BOOT.search(record.path):
             own.add(Change("write", record.path))
 
     def chown(self, record: Record) -> None:

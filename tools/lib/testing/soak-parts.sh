@@ -36,6 +36,7 @@ part simulate release:belfry_hooks,simulation_shim simulate "whole clusters in v
 part rewind release:belfry,simulation_shim rewind "increments under faults, and restores to random points in time"
 part restores release:belfry,simulation_shim restores "restores return what was saved, whatever the operator did"
 part hung-store "$NODE" hung_store "a backup store that hangs for ten minutes"
+part power-cuts release:belfry_hooks,simulation_shim power_cuts "kills, corrupt files and restarts between power cuts"
 part healing release:belfry,simulation_shim healing "clusters in virtual time must repair themselves"
 part cold-pages release:belfry_hooks,simulation_shim cold_pages "moves, power cuts and upgrades with cold pages"
 part ageing release:belfry,belfry_hooks,simulation_shim ageing "a month passes over an installation with cold pages"
@@ -199,6 +200,11 @@ simulate() {
     step simulate tools/simulate --binary "${FOLDERS[release]}/belfry_hooks" --seed "$SEED" --minutes "$(scaled 4)"
 }
 
+power_cuts() {
+    step "power cuts" tools/simulate --binary "${FOLDERS[release]}/belfry_hooks" --scenario power-cuts --seed "$SEED" \
+        --runs "$(scaled 50)"
+}
+
 rewind() {
     step rewind tools/simulate --scenario rewind --seed "$SEED" --runs "$(scaled 50)"
 }
@@ -297,7 +303,7 @@ corruption() {
 }
 
 seeded_corruption() {
-    suite "seeded_corruption::$1" CORRUPTIONS="$(scaled 250)"
+    suite "seeded_corruption::$1" CORRUPTIONS="$(scaled 125)"
 }
 
 queue_model() {

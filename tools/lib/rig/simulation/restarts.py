@@ -32,4 +32,5 @@ def deferred_check(stage: Stage) -> None:
         finished = machine.log_text().count("deferred check finished")
         if defers_after(interruption):
             has_finished = machine.log_text().count("deferred check finished") > finished
-            require(interruption is faults.stop and has_finished, "a start deferred its check after an unverified run")
+            require(interruption is not faults.power and has_finished,
+                    "a start deferred its check after an unverified run")
