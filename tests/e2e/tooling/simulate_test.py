@@ -58,6 +58,13 @@ def test_a_run_with_deferred_checks_passes_and_repeats(simulate):
     assert runs[0].stdout.split()[-1] == runs[1].stdout.split()[-1]
 
 
+@pytest.mark.soak
+def test_only_starts_after_a_kill_defer_their_check_between_power_cuts(simulate):
+    done = simulate("--seed 1 --scenario power-cuts", Path(BINARY).with_name("belfry_hooks"))
+    assert done.returncode == 0, done.stdout
+    assert re.search(r"\b[1-9]\d* power cuts with a hint", done.stdout)
+
+
 TWO_CALLERS_OF_ONCE = """
 import ctypes, threading, time
 from rig.simulation import world

@@ -12,6 +12,7 @@ from rig.simulation.healing.episode import PROCESS, Episode
 DOWN_S_MAX = 6
 FLIPS_MAX = 6
 HEADER_BYTES = 8192
+CORRUPTED_FILES = ("durable", "state/data.mdb", "log/*")
 FAILING_PATHS = ("state/", "state/", "state/", "log/", "durable", "files/")
 
 
@@ -43,10 +44,10 @@ def flip(path: Path, offset: int, mask: int) -> None:
         file.write(bytes([byte ^ mask]))
 
 
-def corrupt(machine: Machine, chance: random.Random) -> str | None:
+def corrupt(machine: Machine, chance: random.Random, patterns: Sequence[str] = CORRUPTED_FILES) -> str | None:
     """Flips one bit that matters, and returns its place. Many are unused, or pass for the torn end of the log."""
     for _ in range(FLIPS_MAX):
-        pattern = chance.choice(("durable", "state/data.mdb", "log/*"))
+        pattern = chance.choice(patterns)
         if paths := [path for path in sorted(Path(machine.data).glob(pattern)) if path.stat().st_size > 0]:
             path = chance.choice(paths)
             offset, mask = chance.randrange(path.stat().st_size), 1 << chance.randrange(8)
