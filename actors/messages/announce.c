@@ -13,11 +13,10 @@
 static enum err announce_to(struct command_context *ctx, enum activity_type type, const struct told *to,
                             const struct message *message)
 {
-    struct caller reader = {.account = to->who, .role = ROLE_USER};
     struct activity activity = {.type = type, .at = to->at, .account = to->who, .message = message->id};
     struct channel_access access;
-    enum err err = channel_access(ctx->rows, message->channel, &reader, &access);
-    if (err != OK || !message_is_shown(message, &access, &reader)) {
+    enum err err = message_reaches(ctx, message, to->who, &access);
+    if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
     if (access.type != CHANNEL_WALL) {

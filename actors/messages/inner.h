@@ -113,6 +113,10 @@ enum err message_add_auto_reply(struct procedure *p) MUST_USE;
 /* Before the command: whom of those named it is to call. */
 void message_find_called(struct procedure *p, struct message_post *post);
 enum err message_call(struct command_context *ctx, const struct message *message, struct bytes called) MUST_USE;
+/* Whether a reducer may send the message to this account, or to its script. The mentions were resolved before the
+ * command, so a block may have come in between. Errors: ERR_NOT_FOUND, it may not. */
+enum err message_reaches(const struct command_context *ctx, const struct message *message, struct id account,
+                         struct channel_access *out_access) MUST_USE;
 enum err message_says_take(struct command_context *ctx, struct id channel, struct bytes data);
 /* In the reducer, behind the message itself. */
 enum err message_carry_out(struct command_context *ctx, struct id channel, const struct message_post *post) MUST_USE;

@@ -1,5 +1,6 @@
 /* The record. */
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
 #include "actors/messages/channel_tag.h"
@@ -78,6 +79,15 @@ enum err message_is_listed(const struct message *message, const struct channel_a
     TRY(*out ? blocks_has(blocks, message->author_id, &blocked) : OK);
     *out = *out && !blocked;
     return OK;
+}
+
+enum err message_reaches(const struct command_context *ctx, const struct message *message, struct id account,
+                         struct channel_access *out_access)
+{
+    const struct caller reader = {.account = account, .role = ROLE_USER};
+    TRY(channel_access(ctx->rows, message->channel, &reader, out_access));
+    const bool is_withheld = out_access->is_withheld && ctx->known >= WALL_BLOCKS_SINCE;
+    return !is_withheld && message_is_shown(message, out_access, &reader) ? OK : ERR_NOT_FOUND;
 }
 
 enum err message_find_shown(struct rows *rows, struct arena *arena, const struct caller *caller, struct id channel,

@@ -275,12 +275,12 @@ enum err message_call(struct command_context *ctx, const struct message *message
     WAITING_SET(&waiting, channel, message->channel);
     WAITING_SET(&waiting, message, buf_bytes(&values));
     for (size_t at = 0; err == OK && at + sizeof(struct id) <= called.len; at += sizeof(struct id)) {
-        struct caller owner = {.role = ROLE_USER};
+        struct id owner;
         struct channel_access access;
-        memcpy(owner.account.b, called.ptr + at, sizeof owner.account.b);
-        err = channel_access(ctx->rows, message->channel, &owner, &access);
-        if (err == OK && message_is_shown(message, &access, &owner) && !id_eq(owner.account, message->author_id)) {
-            err = script_call(ctx, owner.account, &waiting);
+        memcpy(owner.b, called.ptr + at, sizeof owner.b);
+        err = message_reaches(ctx, message, owner, &access);
+        if (err == OK && !id_eq(owner, message->author_id)) {
+            err = script_call(ctx, owner, &waiting);
         }
         err = err == ERR_NOT_FOUND ? OK : err; /* he may not see it */
     }
