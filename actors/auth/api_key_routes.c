@@ -5,6 +5,7 @@
 #include "actors/auth/account_etag.h"
 #include "actors/auth/credentials.h"
 #include "actors/auth/email.h"
+#include "actors/auth/invited_account.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/session_lifetime.h"
 #include "actors/services/secrets.h"
@@ -300,22 +301,12 @@ const struct step revoke_api_key_steps[] = {
 
 /* ---- bots ---- */
 
-static enum err show_bot(struct procedure *p)
-{
-    struct login_state *st = p->state;
-    account_reply(p->reply, account_fields, st->account, &st->token.account);
-    return OK;
-}
-
 static enum err sign_up_bot(struct procedure *p)
 {
-    static const struct step rest[] = {{"show", show_bot, false}, {0}};
     struct bot_state *st = p->state;
     FIELD_SET(signup_fields, &st->signup, struct signup_in, username, ((const struct api_key_in *)p->in)->username);
-    st->login.signup = &st->signup;
-    st->login.no_session = st->login.is_bot = true;
-    st->login.then = rest;
-    procedure_chain(p, signup_saga_steps);
+    st->login.is_bot = true;
+    signup_for_other(p, &st->signup);
     return OK;
 }
 

@@ -156,7 +156,7 @@ static const struct op ops[] = {
      .state_size = sizeof(struct login_state), .steps = make_user_steps, .scope = NEEDS_ACCOUNTS_WRITE},
     {AUTH_RESEND_INVITATION, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "resend_user_invitation", METHOD_POST,
      "/v1/users/{username}/invitation", "Resend a user's invitation", IN(username_fields, username_in),
-     .state_size = sizeof(struct change_state), .steps = invited_resend_steps, .scope = NEEDS_ACCOUNTS_WRITE,
+     .state_size = sizeof(struct email_state), .steps = invited_resend_steps, .scope = NEEDS_ACCOUNTS_WRITE,
      .since = INVITED_SINCE},
     {AUTH_REVOKE_INVITATION, OP_PROCEDURE, 0, ROLE_ADMIN, 204, "revoke_user_invitation", METHOD_DELETE,
      "/v1/users/{username}/invitation", "Revoke a user's invitation, and delete its account",

@@ -2,12 +2,12 @@
 #include "actors/auth/invited_account.h"
 
 #include "actors/auth/account_etag.h"
+#include "actors/auth/email.h"
 #include "actors/auth/inner.h"
 #include "actors/auth/limits.h"
 #include "actors/auth/token_claims.h"
 #include "actors/features.h"
 #include "actors/services/posts.h"
-#include "actors/shared/audit_lines.h"
 #include "actors/shared/mail_queue.h"
 #include "actors/system/api_key_scopes.h"
 #include "actors/window.h"
@@ -60,9 +60,18 @@ static enum err respond_with_account(struct procedure *p)
     return OK;
 }
 
-static enum err create_account(struct procedure *p)
+void signup_for_other(struct procedure *p, const struct signup_in *in)
 {
     static const struct step rest[] = {{"answer", respond_with_account, false}, {0}};
+    struct login_state *st = p->state;
+    st->signup = in;
+    st->no_session = true;
+    st->then = rest;
+    procedure_chain(p, signup_saga_steps);
+}
+
+static enum err create_account(struct procedure *p)
+{
     struct login_state *st = p->state;
     struct signup_in *in;
     TRY(signup_complete(p, &in));
@@ -72,10 +81,7 @@ static enum err create_account(struct procedure *p)
     if ((st->sends_invitation || in->claims.len > 0) && !CLUSTER_KNOWS(p->known, INVITED_SINCE)) {
         return ERR_UPGRADING;
     }
-    st->signup = in;
-    st->no_session = true;
-    st->then = rest;
-    procedure_chain(p, signup_saga_steps);
+    signup_for_other(p, in);
     return OK;
 }
 
@@ -125,19 +131,55 @@ static enum err find_name(struct procedure *p)
     return change_find_name(p, ((const struct username_in *)p->in)->username);
 }
 
-static enum err resend(struct procedure *p)
+/* The command refuses an account that is not invited. */
+static enum err find_address(struct procedure *p)
 {
-    struct change_state *st = p->state;
+    struct email_state *st = p->state;
+    struct rows *rows = procedure_rows(p, id_partition(st->shared.account));
+    struct account account = {0};
+    struct email email;
     if (procedure_mail_sender(p) == NULL) {
         return reply_limit(p->reply, p->arena, ERR_CONFLICT, "This node sends no email: it has no --smtp-url");
     }
-    procedure_audit_command(p, "email_asked", st->username, BYTES_LIT("an invitation"));
+    TRY(account_find(rows, st->shared.account, &account));
+    TRY(email_read(rows, st->shared.account, p->arena, &email));
+    const struct bytes address = arena_copy(p->arena, email_to_verify(&account, &email));
+    return account.invited && address.len > 0 ? email_look_up(p, &st->lookup, address, EMAIL_TO_FIND) : OK;
+}
+
+/* The link could not be accepted if another account has verified the address. */
+static enum err check_address(struct procedure *p)
+{
+    const struct email_state *st = p->state;
+    struct id holder;
+    bool is_unverified;
+    if (st->lookup.key.len == 0) {
+        return OK;
+    }
+    struct rows *rows = procedure_rows(p, partition_of_name(st->lookup.key, p->partitions));
+    enum err err = name_find(rows, st->lookup.key, &holder);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(name_is_unverified(rows, st->lookup.key, &is_unverified));
+    if (is_unverified || id_eq(holder, st->shared.account)) {
+        return OK;
+    }
+    return reply_limit(p->reply, p->arena, ERR_EMAIL_TAKEN,
+                       "Another account has verified the address: revoke the invitation, and use that account");
+}
+
+/* It has no audit line, since anybody can ask for the same email with POST /v1/auth/forgot. */
+static enum err resend(struct procedure *p)
+{
+    struct change_state *st = p->state;
     procedure_command(p, KIND_AUTH, AUTH_MAIL_INVITED, address_of_account(&st->account), &st->forget, true);
     return OK;
 }
 
-const struct step invited_resend_steps[] = {
-    {"name", find_name, false}, {"account", change_find_account, false}, {"resend", resend, false}, {0}};
+const struct step invited_resend_steps[] = {{"name", find_name, false},       {"account", change_find_account, false},
+                                            {"address", find_address, false}, {"check", check_address, false},
+                                            {"resend", resend, false},        {0}};
 
 static enum err revoke_invitation(struct procedure *p)
 {

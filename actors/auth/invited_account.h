@@ -21,11 +21,15 @@ enum invited_account_op {
     AUTH_DELETE_INVITED
 };
 
+/* Ends the step: creates the account, signs nobody in, and responds with it. The state begins with a login_state. */
+void signup_for_other(struct procedure *p, const struct signup_in *in);
+
 /* POST /v1/users. Input: struct signup_in. State: struct login_state. */
 extern const struct field new_user_fields[];
 extern const struct step make_user_steps[];
 
-/* POST and DELETE /v1/users/{username}/invitation, and their commands. State: struct change_state. */
+/* POST and DELETE /v1/users/{username}/invitation, and their commands. State: struct email_state and
+ * struct change_state. */
 extern const struct step invited_resend_steps[], invited_revoke_steps[];
 enum err invited_mail_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 enum err invited_delete_reduce(struct command_context *ctx, const void *in, struct reply *reply);

@@ -10,7 +10,7 @@ from beep import ORIGIN, Beep
 from harness import Node, free_ports
 from harness.cli import operate
 from harness.client import expect, ok
-from harness.hooks import advance, settle
+from harness.hooks import advance, last_entries, settle
 from mail_server import MailServer, token
 from shared_fixtures import closing_fixture
 
@@ -144,6 +144,32 @@ def test_a_squatter_gets_nothing(node, smtp, key, email):
     assert ok(log_in(node, email))["user"]["id"] == account["id"]
     assert "claims" not in ok(log_in(node, squatter["username"], OTHER))["user"]
     expect(key.post("/v1/users", {"email": email, "new_account": True}), 409)
+
+
+@pytest.mark.parametrize("is_squatter_first", [True, False])
+def test_no_invitation_is_resent_to_an_address_that_another_account_has_verified(node, smtp, key, email,
+                                                                                 is_squatter_first):
+    def other():
+        client = node.client(ok(sign_up(node, email=email, new_account=True))["access_token"])
+        return client, link(node, smtp, email, "email")
+    client, secret = other() if is_squatter_first else (None, None)
+    account = invite(key, email, new_account=True)
+    expect(key.request("POST", invitation_of(account)), 204)
+    settle(node)
+    client, secret = (client, secret) if is_squatter_first else other()
+    ok(client.post("/v1/auth/email", {"token": secret}))
+    settle(node)
+    assert expect(key.request("POST", invitation_of(account)), 409)["code"] == "email_taken"
+
+
+def test_resending_an_invitation_takes_no_more_commands_than_resending_a_verification(node, root, key, email):
+    def commands(client, path):
+        before = sum(last_entries(node))
+        ok(client.post(path))
+        return sum(last_entries(node)) - before
+    account, user = invite(key, email), node.client(ok(sign_up(node, email=next(addresses)))["access_token"])
+    assert (min(commands(root, invitation_of(account)) for _ in range(2))
+            <= min(commands(user, "/v1/users/me/email/verification") for _ in range(2)))
 
 
 def test_a_revoked_invitation_frees_its_address_and_a_resent_one_replaces_its_link(node, smtp, key, email):
