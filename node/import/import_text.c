@@ -26,6 +26,17 @@ static bool has_utf8_mark(struct bytes text)
     return text_file_skip_bom(text).len < text.len;
 }
 
+/* Text in another encoding is almost never valid UTF-8 by chance, unless it is ASCII. */
+static bool is_utf8_beyond_ascii(struct bytes raw)
+{
+    char why[TEXT_FILE_WHY_BYTES];
+    size_t ascii = 0;
+    while (ascii < raw.len && raw.ptr[ascii] < 0x80) {
+        ascii++;
+    }
+    return ascii < raw.len && text_file_check(raw, 0, NULL, why, sizeof why);
+}
+
 static bool decode(struct bytes raw, const char *encoding, struct buf *out, char *why, size_t why_cap)
 {
     struct text_decoder *decoder = text_decoder_open(encoding);
@@ -37,6 +48,13 @@ static bool decode(struct bytes raw, const char *encoding, struct buf *out, char
     text_decoder_close(decoder);
     if (has_utf8_mark(raw) && !has_utf8_mark(buf_bytes(out))) {
         (void)snprintf(why, why_cap, "its byte order mark declares UTF-8, not %s: leave out --encoding", encoding);
+        return false;
+    }
+    if (is_utf8_beyond_ascii(raw) && !bytes_eq(raw, buf_bytes(out))) {
+        (void)snprintf(why, why_cap,
+                       "it is valid UTF-8, which --encoding %s would garble: leave out --encoding. If it really has "
+                       "that encoding, convert it first with iconv -f %s -t utf-8",
+                       encoding, encoding);
         return false;
     }
     if (!is_complete) {

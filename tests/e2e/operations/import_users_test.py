@@ -246,11 +246,14 @@ def test_a_spreadsheet_gives_the_same_accounts(node, root):
         assert "name its encoding: --encoding" in run(node, saved().encode(encoding), status=1)[1]
         assert run(node, saved().encode(encoding), "--encoding", declared)[0] == {"unchanged": 1}
     for content, declared, cause in ((saved().encode("utf-8-sig"), "windows-1252", "declares UTF-8"),
+                                     (saved().encode(), "windows-1252", "it is valid UTF-8"),
+                                     ("id,username\n1,Álvaro".encode(), "windows-1252", "leave out --encoding"),
                                      (saved().encode("utf-16"), "windows-1252", "NUL byte"),
                                      (saved().encode("cp1252"), "ascii", "does not fit its --encoding: line 2"),
                                      (b"id,username\n1,\xf4\x90\x80\x80", "utf-8", "line 2, column 3"),
                                      (saved(), "ansi", "ansi is unknown")):
         assert cause in run(node, content, "--encoding", declared, status=1)[1]
+    assert run(node, saved(), "--encoding", "utf-8")[0] == {"unchanged": 1}
 
 
 BAD_LINES = {
