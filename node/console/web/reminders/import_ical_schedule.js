@@ -6,7 +6,7 @@ import { DAY_MS, clockText, keepLaterAlarms, setAlert } from "./import_alarms.js
 import { alarmsOf } from "./import_ical_alarms.js"
 import { icalTime, iso } from "./import_ical_times.js"
 import { excerpt } from "./import_tasks.js"
-import { wallTimeIn } from "./quick_zones.js"
+import { instantIn, wallTimeIn } from "./quick_zones.js"
 
 const CANDIDATES_MAX = 2000
 
@@ -48,12 +48,16 @@ function wallAt(anchor, time) {
   return closer(closer(time.at))
 }
 
+const isSkipped = (name, wall) => wallTimeIn(name, instantIn(name, wall)) !== wall
+
 /** A series takes its time of day from its first instant. If a clock change skips that time, 02:30 has become 03:30,
  * so the rule must name it. */
 function withSkippedTime(rule, { isDay, zone }, wall) {
-  if (isDay || zone.remark === "importConvertedZone" || /HOURLY|BYHOUR/.test(rule)) return rule
-  if (wallTimeIn(zone.name, zone.instantOf(wall)) === wall) return rule
-  const clock = new Date(wall), minute = rule.includes("BYMINUTE") ? "" : ";BYMINUTE=" + clock.getUTCMinutes()
+  if (isDay || /HOURLY|BYHOUR/.test(rule)) return rule
+  const [before, at, after] = [-DAY_MS, 0, DAY_MS].map(shift => zone.instantOf(wall + shift) - shift)
+  const usual = wallTimeIn(zone.name, before - DAY_MS) + DAY_MS // a converted zone has another clock than `wall`
+  if (at !== before || after >= before || !isSkipped(zone.name, usual)) return rule
+  const clock = new Date(usual), minute = rule.includes("BYMINUTE") ? "" : ";BYMINUTE=" + clock.getUTCMinutes()
   return `${rule.replace(/;+$/, "")};BYHOUR=${clock.getUTCHours()}${minute}`
 }
 

@@ -1,6 +1,7 @@
 /* The dates and times of an iCalendar file, as wall times (quick_zones.js) with their zones. */
 import ICAL from "../ical.js"
 import { zone } from "../ui/dates.js"
+import { DAY_MS } from "./import_alarms.js"
 import { ianaZone, instantIn } from "./quick_zones.js"
 
 const TIME = /^([1-9]\d{3})-?(\d\d)-?(\d\d)(?:T(\d\d):?(\d\d):?(\d\d)?(Z)?)?$/i
@@ -17,7 +18,9 @@ function conversionBy(definition) {
   try {
     const text = wrap(definition, definition.children.map(part => wrap(part)))
     const rules = new ICAL.Timezone(ICAL.Component.fromString(text))
-    const instantOf = wall => wall - 1000 * rules.utcOffset(icalTime(wall))
+    const offsetAt = wall => 1000 * rules.utcOffset(icalTime(wall))
+    // A skipped time has the offset from before the gap (RFC 5545, 3.3.5), but ical.js gives it the later one.
+    const instantOf = wall => wall - offsetAt(wall - Math.max(offsetAt(wall) - offsetAt(wall - DAY_MS), 0))
     instantOf(0)
     return instantOf
   } catch {
