@@ -68,6 +68,23 @@ def test_an_invitation_is_revoked_resent_and_accepted(node, smtp, page):
     assert ok(node.login("joan").get("/v1/users/me/email"))["verified"]
 
 
+def test_an_invitation_with_claims_gets_past_a_squatter(node, page):
+    ok(node.client().post("/v1/auth/signup", {"email": "ruth@example.org", "password": "battery staple"}))
+    page.push("Invite by email", ".search button")
+    page.submit(email="ruth@example.org", claims="{team")
+    page.has("dialog .error", "not valid JSON")
+    page.submit(claims='{"team": 9007199254740993}')
+    page.has("[name=new_account]")
+    page.check()
+    page.submit(new_account=True)
+    page.lacks("dialog")
+    page.push("invited", ".accounts .what")
+    page.has(".invited-to", "ruth@example.org")
+    root = node.login("root")
+    invited, = (user for user in ok(root.get("/v1/users"))["items"] if user.get("invited"))
+    assert ok(root.get("/v1/accounts/" + invited["id"]))["claims"] == {"team": 9007199254740993}
+
+
 def test_a_sign_up_by_address_gets_past_a_squatter(node, page):
     ok(node.client().post("/v1/auth/signup", {"email": "mary@example.org", "password": "battery staple"}))
     page.open("about:blank")

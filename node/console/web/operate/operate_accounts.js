@@ -7,13 +7,13 @@ import { confirmFirst } from "../ui/dialog.js"
 import { some } from "./operate_erase.js"
 import { Create, FormButtons } from "./operate_create.js"
 import { EventRoute } from "./operate_event_route.js"
+import { Invitation, NewInvitee } from "./operate_invited.js"
 import { Refusal } from "./operate_topic.js"
 import { Empty, Face, Field, Name, Share, Waiting, complain, tell, useEmailDelivery, useSubmit } from "../ui/parts.js"
 import { readPages, useRefresh } from "../ui/paged_list.js"
 import { go, to } from "../ui/route.js"
 import { SessionName } from "../account/session_name.js"
 import { explain, explainField, say } from "../words.js"
-import "./operate_invited_words.js"
 
 const PAGE = 50, PAUSE_MS = 250
 const FILTERS = { "": "", admins: "&role=admin", disabled: "&disabled=true" }
@@ -78,27 +78,6 @@ function NewAccount({ add, close }) {
     <${FormButtons} busy=${busy} text=${say("makeAccount")} close=${close} /></form>`
 }
 
-function NewInvitee({ add, close }) {
-  const [busy, problem, submit] = useSubmit(async ({ email }) => {
-    add(await call("POST", "/users", { email }))
-    tell(say("inviteSent"))
-    close()
-  })
-  return html`<form onSubmit=${submit}>
-    <${Field} name="email" type="email" label=${say("email")} hint=${say("inviteByEmailHint")} autocomplete="off" required
-      error=${problem && (explainField(problem, "email") ?? explain(problem))} />
-    <${FormButtons} busy=${busy} text=${say("inviteSend")} close=${close} /></form>`
-}
-
-function InvitationButtons({ account, drop }) {
-  const name = account.email ?? account.username
-  const resend = () => callFor(account, "POST", "/invitation").then(() => tell(say("inviteSent")), complain)
-  const revoke = () => confirmFirst({ title: say("inviteRevoke"), text: say("inviteRevokeText", { name }),
-    done: say("wasDeleted", { name }), act: () => callFor(account, "DELETE", "/invitation").then(drop) })
-  return html`<button type="button" class="second" onClick=${resend}>${say("inviteResend")}</button>
-    <button type="button" class="second" onClick=${revoke}>${say("inviteRevoke")}</button>`
-}
-
 function NewBot({ add, close }) {
   const [busy, problem, submit] = useSubmit(async ({ bot }) => {
     add(await call("POST", "/bots", { username: bot }))
@@ -134,8 +113,9 @@ function About({ account, change, drop }) {
       <button type="button" class="second" onClick=${() => role(account.role === "admin" ? "user" : "admin")}>${say(account.role === "admin" ? "makeUser" : "makeAdmin")}</button>
       ${account.second_factor && html`<button type="button" class="second" onClick=${noFactor}>${say("removeFactor")}</button>`}
       <button type="button" class="second" onClick=${remove}>${say("deleteAccount")}</button>`}
-      ${account.invited && html`<${InvitationButtons} account=${account} drop=${drop} />`}
       ${!account.bot && html`<${PasswordLink} account=${account} />`}</div>
+    ${account.invited && html`<${Invitation} account=${account} drop=${drop}
+      send=${method => callFor(account, method, "/invitation")} />`}
     ${!account.bot && html`<${Sessions} key=${`${account.disabled} ${account.role}`} account=${account} />`}
     <h2>${say("apiKeys")}</h2><${ApiKeys} key=${account.disabled} path=${path + "/api-keys"} owner=${account} creates=${account.bot && !account.disabled} />
     <p><a href=${to("operate", "logs", "user=" + account.id)}>${say("whatTheyDid")}</a></p></div>`
