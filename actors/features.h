@@ -192,6 +192,8 @@ enum {
     RECOVERY_RULES_SINCE = 9,   /* claims keep a verification link from setting a password; a sign-up is recorded */
     INVITED_SINCE = 9,          /* a new account can be invited, have claims, or only want its address */
     MOVE_RELAY_SINCE = 9,       /* a move waits while the relay is behind */
+    EARLIER_NAMES_SINCE = 9,    /* a message keeps its unique_id when a later one takes it */
+    LATE_ENDS_SINCE = 9,        /* a job that ends after the retention has a record, and a skipped one its time */
     CLAIMS_ETAG_SINCE = 9,      /* a change of an account's claims obeys If-Match */
 };
 

@@ -6,7 +6,7 @@
 #include "actors/queue/rows/recent_acks.h"
 #include "actors/queue/rows/returned.h"
 
-enum { VIEW_UNITS = 5 };
+enum { VIEW_UNITS = 5, LATE_RECORDS_MAX = 100000 };
 
 enum err job_end_record(struct queue *queue, const struct queue_group *group, const struct job_view *view,
                         enum record_purpose purpose)
@@ -24,6 +24,9 @@ enum err job_end_record(struct queue *queue, const struct queue_group *group, co
     struct dead failure = view->job.dead;
     failure.attempts = view->attempts;
     job_note_set_failure(&record.note, &failure, view->last_error);
+    if (view->skipped_at != 0 && queue->ctx->known >= LATE_ENDS_SINCE) {
+        JOB_NOTE_SET(&record.note, ended_at, view->skipped_at);
+    }
     return job_record_put(queue, record);
 }
 
@@ -43,6 +46,7 @@ static enum err keep_record(struct queue *queue, struct queue_group *group, uint
         view.last_error = BYTES_NONE;
     } else if (!job_status_is_final(view.status) && view.status != STATUS_IN_FLIGHT) {
         view.status = reason == DROP_AS_ACKED && group != NULL ? STATUS_DONE : STATUS_SKIPPED;
+        view.skipped_at = view.status == STATUS_SKIPPED ? queue->ctx->now_ms : 0;
     }
     return job_end_record(queue, group, &view, purpose);
 }
@@ -86,6 +90,13 @@ static enum err keep_for_waiters(struct queue *queue, struct queue_group *group,
                                  const struct queue_message *message, enum drop_reason reason)
 {
     const int64_t since = queue->ctx->now_ms - WAITER_GRACE_MS;
+    if (UNLIKELY(queue->state.ends.records > 0) && number < queue->state.aged && queue->ctx->known >= LATE_ENDS_SINCE) {
+        struct job_record late; /* of job_end_keep_late */
+        enum err err = job_record_find(queue, message->id, group->gid, &late);
+        if (err != ERR_NOT_FOUND) {
+            return err;
+        }
+    }
     if (UNLIKELY(group->state.note_bytes > 0)) {
         struct job_note note;
         TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
@@ -141,6 +152,22 @@ enum err job_end_keep(struct queue *queue, uint64_t number, const struct queue_m
     return OK;
 }
 
+enum err job_end_keep_late(struct queue *queue, uint64_t number, uint64_t id)
+{
+    if (queue->ctx->known < LATE_ENDS_SINCE || !topic_keeps_unfinished(&queue->topic, queue->ctx->known) ||
+        !queue->topic.retain_acked || queue->topic.result_retention_ms > 0) {
+        return OK;
+    }
+    for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+        struct job_note note = {0};
+        TRY(group->state.note_bytes > 0 ? job_note_find(queue->rows, queue->tid, group->gid, number, &note) : OK);
+        if (note.parent.len == 0 && queue->state.ends.records < LATE_RECORDS_MAX) { /* a child has its own rule */
+            TRY(keep_record(queue, group, id, DROP_AS_ACKED, RECORD_FOR_CANCEL));
+        }
+    }
+    return OK;
+}
+
 enum err job_end_keep_delayed(struct queue *queue, uint64_t id)
 {
     struct job_view view;
@@ -172,6 +199,9 @@ enum err job_end_skip_returned(struct queue *queue, struct queue_group *group, u
         return err == ERR_NOT_FOUND ? OK : err;
     }
     record.status = STATUS_SKIPPED;
+    if (queue->ctx->known >= LATE_ENDS_SINCE) {
+        JOB_NOTE_SET(&record.note, ended_at, queue->ctx->now_ms);
+    }
     job_note_set_failure(&record.note, &dead, BYTES_NONE);
     return job_record_put(queue, record);
 }
@@ -210,6 +240,9 @@ enum err job_end_fail_erased(struct queue *queue, const struct queue_group *grou
     }
     TRY(last_error_find(queue->rows, queue->tid, group->gid, number, &error));
     record.status = dead->reason == DEATH_ATTEMPTS ? STATUS_SKIPPED : STATUS_DEAD;
+    if (record.status == STATUS_SKIPPED && queue->ctx->known >= LATE_ENDS_SINCE) {
+        JOB_NOTE_SET(&record.note, ended_at, queue->ctx->now_ms);
+    }
     job_note_set_failure(&record.note, record.status == STATUS_DEAD ? dead : &unfinished, error);
     return job_record_put(queue, record);
 }

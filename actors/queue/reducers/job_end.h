@@ -21,6 +21,10 @@
  * numbers of `message` are read. All groups must be open. */
 enum err job_end_keep(struct queue *queue, uint64_t number, const struct queue_message *message,
                       enum drop_reason reason) MUST_USE;
+/* Before that, for a message that has outlasted the default retention, and is erased because it is finished now. Its
+ * state and result would be gone with its acknowledgement, so they get a record for the length of the retention. A
+ * partition that has LATE_RECORDS_MAX records gets no more, so working off an old backlog still frees space. */
+enum err job_end_keep_late(struct queue *queue, uint64_t number, uint64_t id) MUST_USE;
 /* The same for a delayed message that its publisher or a consumer deletes. */
 enum err job_end_keep_delayed(struct queue *queue, uint64_t id) MUST_USE;
 /* Stores the view as a record. `group` is NULL for RECORD_ALL_GROUPS. */

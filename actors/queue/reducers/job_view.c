@@ -129,6 +129,7 @@ static void view_backlog(const struct queue *queue, const struct queue_group *gr
     view->attempts = job->pending.attempts;
     if (job_is_skipped(queue, group, job->number, &job->message, job->state == JOB_UNTAKEN ? NULL : &job->pending)) {
         view->status = STATUS_SKIPPED;
+        view->skipped_at = queue_message_has_expired(queue, &job->message) ? job->message.expires_at : 0;
     } else if (job->state == JOB_WAITING) {
         view->status = STATUS_WAITING;
         view->until_ms = job->pending.until;
@@ -219,6 +220,7 @@ int64_t job_view_ended_at(const struct job_view *view)
     switch (view->status) {
     case STATUS_DONE:
     case STATUS_MOVED: return view->note.ended_at;
+    case STATUS_SKIPPED: return view->skipped_at != 0 ? view->skipped_at : view->note.ended_at;
     case STATUS_DEAD: return view->job.dead.at;
     case STATUS_CANCELLED: return view->recorded_at;
     default: return 0;

@@ -21,6 +21,7 @@ struct job_view {
     struct id recorded_producer;
     struct bytes recorded_tenant;
     int64_t recorded_at;
+    int64_t skipped_at;           /* if it has expired, or this erasure ends it */
     bool is_returned;             /* dead, because its next topic refused it (returned.h) */
     struct delivery_entry flight; /* if it is in flight */
     uint32_t attempts;
@@ -43,7 +44,7 @@ struct id job_view_producer(const struct job_view *view);
 /* Empty if the job has none, or if it is unknown. */
 struct bytes job_view_tenant(const struct job_view *view);
 /* When the job ended, by now_ms. 0: it has not, or no row has the time. An acknowledgement without a result writes no
- * row for its job, and a skipped job may have ended long before anything noticed. */
+ * row for its job, and a job that a group has passed over never began there. */
 int64_t job_view_ended_at(const struct job_view *view);
 
 /* Whether a receive passes over the message instead of delivering it. `pending` is NULL for an untaken message. */

@@ -10,6 +10,7 @@
 #include "actors/features.h"
 #include "actors/queue/activity/survey.h"
 #include "actors/queue/limits.h"
+#include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/message_state.h"
 #include "actors/queue/reducers/message_store.h"
 #include "actors/queue/reducers/renewal.h"
@@ -284,6 +285,10 @@ enum err queue_let_go(struct queue *queue, uint64_t number)
     TRY(judge(queue, number, &message, &reason, &verdict));
     if (is_lost_by_idle_group(&reason, &verdict) && (survey_is_missing(queue) || has_room_again(queue))) {
         sweep_again(queue, number, &verdict);
+    }
+    if (verdict.free && !verdict.claimed && reason.old) {
+        TRY(job_end_keep_late(queue, number, message.id));
+        TRY(queue_message_load(queue, number, &message)); /* its row may have moved */
     }
     TRY(verdict.free ? leave_place(queue, number) : OK);
     return verdict.free ? erase(queue, number, &message, &reason, &verdict) : OK;

@@ -132,7 +132,8 @@ static enum err update(struct queue *queue, struct queue_group *group, uint64_t 
             .attempts = (uint32_t)change.attempts, .reason = (uint32_t)change.death, .at = change.died_at};
         job_note_set_failure(&note, &dead, change.last_error);
     }
-    if (queue->ctx->known >= JOB_ENDS_SINCE && (change.result.len > 0 || change.end == JOB_END_MOVED)) {
+    const bool is_skipped = change.end == JOB_END_SKIPPED && queue->ctx->known >= LATE_ENDS_SINCE;
+    if (queue->ctx->known >= JOB_ENDS_SINCE && (change.result.len > 0 || change.end == JOB_END_MOVED || is_skipped)) {
         JOB_NOTE_SET(&note, ended_at, queue->ctx->now_ms);
     }
     return job_note_store(queue, group, number, &note);

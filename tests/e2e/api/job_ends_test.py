@@ -128,7 +128,7 @@ def test_a_waiting_caller_never_takes_a_loss_for_a_success(node, ada):
         succeed(topic, first)
         succeed(topic, last)
         topic.settle("nack", held)
-        assert response().status == 404
+        assert response().json == {"id": job, "state": "skipped", "finished": True, "ended_at": ANY}
 
 
 def test_a_moved_job_says_so_and_keeps_its_reason(node, ada):

@@ -1,6 +1,7 @@
 """A topic erases an unfinished job only on request, or by a setting that the user has named."""
 import contextlib
 import json
+from datetime import datetime, timedelta
 
 import pytest
 
@@ -46,6 +47,34 @@ def bodies(topic):
 
 def change(topic, **settings):
     return expect(topic.owner.patch(topic.path, settings), 200)
+
+
+# ---- late ends ----
+
+def test_a_job_that_ends_after_the_retention_keeps_its_state_for_a_week(node, ada):
+    topic = ForkTopic(ada)
+    topic.settle("fail", dead := topic.begin())
+    topic.publish("plain", "with a result")
+    later(node, days=8)
+    topic.settle("ack", plain := topic.take())
+    full = topic.take()
+    expect(ada.post(topic.group + "/ack", {"acks": [{"receipt": full["receipt"], "result": 7}]}), 200)
+    expect(ada.delete(f"{topic.group}/dead-letters/{dead['id']}"), 204)
+    for days in 0, 6:
+        later(node, days=days)
+        assert [topic.state(job)["state"] for job in (plain, full, dead)] == ["done", "done", "skipped"]
+        assert topic.state(full)["result"] == 7 and "ended_at" in topic.state(dead) and bodies(topic) == []
+    later(node, days=2)
+    expect(ada.get(f"{topic.group}/jobs/{full['id']}"), 404)
+
+
+def test_an_expired_job_has_the_time_of_its_expiry(node, ada):
+    topic = ForkTopic(ada, result_retention_ms=WEEK_MS)
+    topic.add("brief", ttl_ms=HOUR_MS)
+    job, = topic.get("/messages")["items"]
+    later(node, days=2)
+    lived = datetime.fromisoformat(topic.state(job)["ended_at"]) - datetime.fromisoformat(job["published_at"])
+    assert round(lived / timedelta(minutes=1)) == 60
 
 
 # ---- the setting ----
