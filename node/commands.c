@@ -478,7 +478,7 @@ static const struct command commands[] = {
      .missing = no_message},
     {"topics cancel-job", "TOPIC [ID]", "cancel a job unless it has finished, and show the state that it had",
      "topics cancel-job orders 3-42", "Like topics cancel, but it asks no question, and exits with 0 also if too late.",
-     SHOWN | NAMED, operator_call_for_job, .method = "POST", .path = "/v1/topics/{}/messages/{}/cancel",
+     SHOWN | NAMED, operator_cancel_job, .method = "POST", .path = "/v1/topics/{}/messages/{}/cancel",
      .missing = no_message},
     {"topics remove-dead", "TOPIC GROUP ID", "delete one dead letter", "topics remove-dead orders billing 3-42", NULL,
      ASKED, operator_call, .method = "DELETE", .path = "/v1/topics/{}/groups/{}/dead-letters/{}",

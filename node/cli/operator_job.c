@@ -52,9 +52,14 @@ static int show_job(struct line *line)
     return end;
 }
 
-static void print_cancellation(const struct line *line, const char *state)
+static void print_cancellation(const struct line *line, const char *state, long long others)
 {
-    (void)printf("%s: job %s is cancelled\n", line->words[0], line->words[1]);
+    if (others > 0) {
+        (void)printf("%s: job %s is cancelled or had finished, and %lld more with its unique id %s cancelled\n",
+                     line->words[0], line->words[1], others, others == 1 ? "is" : "are");
+    } else {
+        (void)printf("%s: job %s is cancelled\n", line->words[0], line->words[1]);
+    }
     if (strcmp(state, "in_flight") == 0) {
         (void)puts("It was running, so its worker may have done the work. A new job with its key or unique id waits\n"
                    "until that worker or its lease ends. If the worker is dead, end the lease with: belfry topics "
@@ -82,7 +87,7 @@ static int cancel_job(struct line *line)
     if (is_too_late) {
         (void)fprintf(stderr, "belfry: too late: job %s is %s, and nothing has changed\n", line->words[1], state);
     } else if (state != NULL && !line->json) {
-        print_cancellation(line, state);
+        print_cancellation(line, state, json_integer_value(json_object_get(result, "others")));
     }
     if (state != NULL && !line->json) {
         response.len = 0;
@@ -97,12 +102,29 @@ int operator_job(struct line *line)
     return job_name_run(line, 2, show_job);
 }
 
-int operator_cancel(struct line *line)
+/* A name stands for all messages that have it. */
+static int run_cancellation(struct line *line, int (*run)(struct line *line))
 {
-    return job_name_run(line, 1, cancel_job);
+    const struct command *command = line->command;
+    struct command by_name = *command;
+    if (job_name_is_given(line)) {
+        by_name.path = "/v1/topics/{}/messages/{}/cancel?by_name=true";
+        if (command->question != NULL) {
+            by_name.question = "{}: this cancels job {}, and all others with its unique id.";
+        }
+        line->command = &by_name;
+    }
+    const int end = job_name_run(line, 1, run);
+    line->command = command;
+    return end;
 }
 
-int operator_call_for_job(struct line *line)
+int operator_cancel(struct line *line)
 {
-    return job_name_run(line, 1, operator_call);
+    return run_cancellation(line, cancel_job);
+}
+
+int operator_cancel_job(struct line *line)
+{
+    return run_cancellation(line, operator_call);
 }

@@ -8,6 +8,7 @@ struct cancel_ask {
     struct fieldset set;
     int64_t message; /* its id */
     bool force, interrupt;
+    bool by_name; /* only for DO_CANCEL_JOB */
 };
 extern const struct field cancel_ask_fields[];
 /* Errors: ERR_NOT_FOUND, ERR_FORBIDDEN and ERR_CONFLICT, all before any write. */

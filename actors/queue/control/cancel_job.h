@@ -1,9 +1,24 @@
 /* DO_CANCEL_JOB: cancels a job unless all groups have finished it, and reports the states that it found. Unlike a
- * forced deletion it leaves records (job_record.h), so a repeated request finds the job `cancelled`. */
+ * forced deletion it leaves records (job_record.h), so a repeated request finds the job `cancelled`.
+ *
+ * With `by_name` it first cancels the other unfinished messages with the job's unique_id, and takes the name from the
+ * finished earlier ones. If that spends the budget, the reply has `more`, and the same command continues. The job
+ * itself goes last: so once it is `cancelled`, no message is left that had its name. */
 #ifndef BELFRY_ACTORS_QUEUE_CANCEL_JOB_H
 #define BELFRY_ACTORS_QUEUE_CANCEL_JOB_H
 
 #include "actors/queue/control/cancel.h"
+
+struct job_cancellation {
+    struct fieldset set;
+    bool cancelled;
+    int state;
+    struct bytes groups;
+    int64_t others; /* cancelled messages with the same unique_id */
+    bool more;      /* only `others` and their `state` count */
+};
+/* Adds other cancelled messages, of which the furthest was in this state. */
+void job_cancellation_add(struct job_cancellation *to, int64_t others, int state);
 
 extern const struct field cancel_job_fields[]; /* of struct cancel_ask */
 extern const struct field job_cancellation_fields[];

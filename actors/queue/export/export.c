@@ -224,16 +224,14 @@ static enum err describe_slip(struct export_page *page, struct bytes destination
 
 static enum err describe_unique(struct export_page *page, uint64_t id, struct exported_message *out)
 {
-    struct queue_key key = queue_key(page->queue.tid, ROW_UNIQUE_OF);
     struct unique_holder holder;
-    struct bytes digest;
-    key_u64_add(&key, id);
-    enum err err = rows_get(page->queue.rows, TABLE_QUEUE, key_of(&key), &digest);
+    uint8_t digest[UNIQUE_DIGEST_BYTES];
+    enum err err = unique_digest_find(&page->queue, id, digest);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err; /* a later message has the id */
     }
-    TRY(digest.len == UNIQUE_DIGEST_BYTES ? unique_holder_find(&page->queue, digest.ptr, &holder) : ERR_CORRUPT);
-    OUT(unique_digest, base64_of(page, digest));
+    TRY(unique_holder_find(&page->queue, digest, &holder));
+    OUT(unique_digest, base64_of(page, bytes_of(digest, sizeof digest)));
     OUT(unique_mode, (int)holder.mode);
     return OK;
 }

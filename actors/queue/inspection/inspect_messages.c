@@ -35,9 +35,9 @@ static enum err find_named(struct procedure *p, const uint8_t *digest, uint64_t 
 {
     const struct message_name name = name_of(p->in);
     struct queue queue = {.rows = inspect_shard_rows(p), .tid = tid};
-    struct unique_holder holder;
-    TRY(unique_holder_find(&queue, digest, &holder));
-    TRY(find_message(p, tid, holder.id, out));
+    uint64_t id;
+    TRY(unique_newest_find(&queue, digest, &id));
+    TRY(find_message(p, tid, id, out));
     if (name.tenant.len > 0 && out->tenant_hash != queue_message_key_hash(name.tenant)) {
         return ERR_NOT_FOUND;
     }

@@ -8,11 +8,12 @@
 struct cancel_in {
     struct fieldset set;
     struct bytes topic, id;
-    bool force, interrupt;
+    bool force, interrupt, by_name;
 };
 struct cancel_state {
     struct client client;
     struct cancel_ask ask;
+    struct job_cancellation others; /* of the commands so far */
 };
 extern const struct field cancel_job_in_fields[];
 extern const struct step cancel_steps[], cancel_job_steps[];

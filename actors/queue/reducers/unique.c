@@ -1,12 +1,20 @@
 /* Keeps the rows that lead from a unique_id to its message, and back. */
 #include "actors/queue/reducers/unique.h"
 
+#include "actors/features.h"
 #include "actors/queue/reducers/job.h"
 
 static struct queue_key digest_key(const struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES])
 {
     struct queue_key key = queue_key(queue->tid, ROW_UNIQUE);
     key_bytes_add(&key, bytes_of(digest, UNIQUE_DIGEST_BYTES));
+    return key;
+}
+
+static struct queue_key earlier_key(const struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id)
+{
+    struct queue_key key = digest_key(queue, digest);
+    key_u64_add(&key, id);
     return key;
 }
 
@@ -28,14 +36,29 @@ enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIG
     return OK;
 }
 
-enum err unique_digest_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES])
+/* Reads a ROW_UNIQUE_OF. Errors: ERR_NOT_FOUND. */
+static enum err find_way_back(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES], bool *out_is_earlier)
 {
     const struct queue_key key = id_key(queue, id);
     struct bytes digest;
     TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&key), &digest));
-    TRY(digest.len == UNIQUE_DIGEST_BYTES ? OK : ERR_CORRUPT);
-    memcpy(out, digest.ptr, digest.len);
+    *out_is_earlier = digest.len == UNIQUE_DIGEST_BYTES + 1;
+    TRY(digest.len == UNIQUE_DIGEST_BYTES || *out_is_earlier ? OK : ERR_CORRUPT);
+    memcpy(out, digest.ptr, UNIQUE_DIGEST_BYTES);
     return OK;
+}
+
+enum err unique_digest_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES])
+{
+    bool is_earlier;
+    TRY(find_way_back(queue, id, out, &is_earlier));
+    return is_earlier ? ERR_NOT_FOUND : OK;
+}
+
+enum err unique_name_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES])
+{
+    bool is_earlier;
+    return find_way_back(queue, id, out, &is_earlier);
 }
 
 static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
@@ -43,6 +66,34 @@ static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIG
     struct unique_holder holder;
     TRY(unique_holder_find(queue, digest, &holder));
     *out_id = holder.id;
+    return OK;
+}
+
+enum err unique_earlier_seek(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t from,
+                             uint64_t *out_id)
+{
+    const struct queue_key key = earlier_key(queue, digest, from);
+    const size_t prefix = key.len - sizeof from;
+    struct bytes found, value;
+    TRY(queue_seek_ge(queue->rows, TABLE_QUEUE, &key, prefix, &found, &value));
+    TRY(found.len == key.len ? OK : ERR_CORRUPT);
+    *out_id = key_read_u64(found.ptr + prefix);
+    return OK;
+}
+
+enum err unique_newest_find(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
+{
+    const struct queue_key prefix = digest_key(queue, digest), end = earlier_key(queue, digest, UINT64_MAX);
+    struct bytes found, value;
+    enum err err = find_holder(queue, digest, out_id);
+    if (err != ERR_NOT_FOUND) {
+        return err;
+    }
+    TRY(rows_seek_lt(queue->rows, TABLE_QUEUE, key_of(&end), &found, &value));
+    if (found.len != end.len || !bytes_start_with(found, key_of(&prefix))) {
+        return ERR_NOT_FOUND;
+    }
+    *out_id = key_read_u64(found.ptr + prefix.len);
     return OK;
 }
 
@@ -86,10 +137,20 @@ enum err unique_find(struct queue *queue, struct unique_cache *cache, const uint
     return OK;
 }
 
-static enum err put_way_back(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id)
+static enum err put_way_back(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id,
+                             bool is_earlier)
 {
     struct queue_key key = id_key(queue, id);
-    return rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(digest, UNIQUE_DIGEST_BYTES));
+    uint8_t row[UNIQUE_DIGEST_BYTES + 1] = {0};
+    memcpy(row, digest, UNIQUE_DIGEST_BYTES);
+    return rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(row, sizeof row - !is_earlier));
+}
+
+static enum err make_earlier(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t id)
+{
+    const struct queue_key key = earlier_key(queue, digest, id);
+    TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), BYTES_NONE));
+    return put_way_back(queue, digest, id, true);
 }
 
 enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], struct unique_holder holder)
@@ -97,33 +158,40 @@ enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTE
     struct queue_key key = digest_key(queue, digest);
     uint64_t former;
     enum err err = find_holder(queue, digest, &former);
-    err = err == OK ? unique_forget(queue, former) : err;
+    if (err == OK && former != holder.id) {
+        err = queue->ctx->known >= EARLIER_NAMES_SINCE ? make_earlier(queue, digest, former)
+                                                       : unique_forget(queue, former);
+    }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     uint8_t row[sizeof holder.id + 1] = {[sizeof holder.id] = (uint8_t)holder.mode};
     memcpy(row, &holder.id, sizeof holder.id);
     TRY(rows_put(queue->rows, TABLE_QUEUE, key_of(&key), bytes_of(row, sizeof row - (holder.mode == UNIQUE_FIRST))));
-    return put_way_back(queue, digest, holder.id);
+    return put_way_back(queue, digest, holder.id, false);
 }
 
 enum err unique_forget(struct queue *queue, uint64_t id)
 {
     struct queue_key back = id_key(queue, id);
-    struct bytes digest;
-    enum err err = rows_get(queue->rows, TABLE_QUEUE, key_of(&back), &digest);
+    uint8_t digest[UNIQUE_DIGEST_BYTES];
+    bool is_earlier;
+    enum err err = find_way_back(queue, id, digest, &is_earlier);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    TRY(digest.len == UNIQUE_DIGEST_BYTES ? OK : ERR_CORRUPT);
-    struct queue_key key = digest_key(queue, digest.ptr);
+    struct queue_key key = is_earlier ? earlier_key(queue, digest, id) : digest_key(queue, digest);
     TRY(rows_del(queue->rows, TABLE_QUEUE, key_of(&key)));
     return rows_del(queue->rows, TABLE_QUEUE, key_of(&back));
 }
 
-/* Of a ROW_UNIQUE. Errors: ERR_NOT_FOUND, its message is not there. */
-static enum err find_message(struct queue *queue, struct bytes digest, uint64_t *out_id)
+/* Of the ROW_UNIQUE with this rest of a key. Errors: ERR_NOT_FOUND, its message is not there. */
+static enum err find_message(struct queue *queue, struct bytes rest, uint64_t *out_id)
 {
     struct job_found job;
-    TRY(digest.len == UNIQUE_DIGEST_BYTES ? find_holder(queue, digest.ptr, out_id) : ERR_CORRUPT);
+    if (rest.len == UNIQUE_DIGEST_BYTES + sizeof *out_id) {
+        *out_id = key_read_u64(rest.ptr + UNIQUE_DIGEST_BYTES);
+    } else {
+        TRY(rest.len == UNIQUE_DIGEST_BYTES ? find_holder(queue, rest.ptr, out_id) : ERR_CORRUPT);
+    }
     TRY(job_find(queue, NULL, *out_id, &job));
     return (job.message.flags & QUEUE_MESSAGE_UNIQUE) != 0 ? OK : ERR_NOT_FOUND;
 }
@@ -135,10 +203,13 @@ enum err unique_check(struct queue *queue)
     uint64_t id, count = 0, ways_back;
     enum err err;
     for (; (err = walk_next(&walk, &digest, &value)) == OK; count++) {
+        uint8_t back[UNIQUE_DIGEST_BYTES];
+        bool is_earlier;
         TRY(find_message(queue, digest, &id));
-        struct queue_key back = id_key(queue, id);
-        TRY(rows_get(queue->rows, TABLE_QUEUE, key_of(&back), &value));
-        TRY(bytes_eq(value, digest) ? OK : ERR_CORRUPT);
+        TRY(find_way_back(queue, id, back, &is_earlier));
+        if (memcmp(back, digest.ptr, sizeof back) != 0 || is_earlier != (digest.len > sizeof back)) {
+            return ERR_CORRUPT;
+        }
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     TRY(queue_rows_count(queue->rows, TABLE_QUEUE, queue_key(queue->tid, ROW_UNIQUE_OF), &ways_back));
@@ -155,7 +226,7 @@ enum err unique_repair(struct queue *queue)
     while ((err = walk_next(&walk, &digest, &value)) == OK) {
         enum err found = find_message(queue, digest, &id);
         TRY(found == ERR_NOT_FOUND ? rows_del(queue->rows, TABLE_QUEUE, walk_key(&walk)) : found);
-        TRY(found == OK ? put_way_back(queue, digest.ptr, id) : OK);
+        TRY(found == OK ? put_way_back(queue, digest.ptr, id, digest.len > UNIQUE_DIGEST_BYTES) : OK);
     }
     return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -1,5 +1,9 @@
 /* Messages with a unique_id (QUEUE_MESSAGE_UNIQUE). ROW_UNIQUE names the last message that had the id. It is no lock
- * that must be released: a publish looks at where that message is now. Since command version 3. */
+ * that must be released: a publish looks at where that message is now. Since command version 3.
+ *
+ * An earlier message with the id may still run: it has a successor, or was redriven. A cancellation by name must find
+ * it. So since EARLIER_NAMES_SINCE it keeps two rows: an empty ROW_UNIQUE under the digest and its id, and its
+ * ROW_UNIQUE_OF, with a byte behind the digest. They go with the message, or when a cancellation finds it finished. */
 #ifndef BELFRY_ACTORS_QUEUE_UNIQUE_H
 #define BELFRY_ACTORS_QUEUE_UNIQUE_H
 
@@ -25,12 +29,19 @@ enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIG
                             struct unique_holder *out) MUST_USE;
 /* The digest of a message's unique_id. Errors: ERR_NOT_FOUND, a later message has that id. */
 enum err unique_digest_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES]) MUST_USE;
+/* The same, also for an earlier message. Errors: ERR_NOT_FOUND. */
+enum err unique_name_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES]) MUST_USE;
+/* The first earlier message with that digest whose id is at least `from`. Errors: ERR_NOT_FOUND. */
+enum err unique_earlier_seek(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t from,
+                             uint64_t *out_id) MUST_USE;
+/* The holder or, once that is erased, the last earlier message. Errors: ERR_NOT_FOUND. */
+enum err unique_newest_find(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id) MUST_USE;
 /* The id of the unfinished message with that digest of a unique_id, or 0. */
 enum err unique_find(struct queue *queue, struct unique_cache *cache, const uint8_t digest[UNIQUE_DIGEST_BYTES],
                      uint64_t *out_id) MUST_USE;
 enum err unique_put(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES],
                     struct unique_holder holder) MUST_USE;
-/* The message is erased. A later one may have its unique_id by now. */
+/* Erases the message's rows, if it has any. */
 enum err unique_forget(struct queue *queue, uint64_t id) MUST_USE;
 
 /* Errors: ERR_CORRUPT, ERR_NOT_FOUND. */

@@ -1,11 +1,12 @@
 """Finding and cancelling a job by its unique_id, in the API and with the commands."""
 import json
+from unittest.mock import ANY
 from urllib.parse import quote, urlencode
 
 import pytest
 from harness.cli import belfry, operate
 from harness.client import expect
-from harness.hooks import advance, settle
+from harness.hooks import advance, last_entries, settle
 
 from forks import ForkTopic
 from shared_fixtures import node_fixture
@@ -103,6 +104,68 @@ def test_a_name_leads_to_its_newest_message_and_a_dedup_id_is_none(ada):
     successor = publish(topic, "new", unique_id="n", unique_mode="latest")
     publish(topic, "x", dedup_id="d")
     assert found(topic, "n") == [successor] != [running] and found(topic, "d") == []
+
+
+def cancel(topic, job, query="?by_name=true"):
+    return expect(topic.owner.post(f"{topic.path}/messages/{job}/cancel{query}"), 200)
+
+
+def states(topic, *jobs):
+    return [topic.state({"id": job})["state"] for job in jobs]
+
+
+@pytest.mark.parametrize("scope", [{}, {"key": "k", "tenant": "acme"}])
+@pytest.mark.parametrize("state", ["in_flight", "waiting"])
+def test_a_cancellation_by_name_includes_the_predecessor(ada, scope, state):
+    topic, name = ForkTopic(ada, partitions=16), {"unique_id": "n", "unique_mode": "latest", **scope}
+    running = topic.begin(**name)
+    if state == "waiting":
+        topic.settle("nack", running, delay_ms=HOUR_MS)
+    successor, stranger = publish(topic, "new", **name), publish(topic, "x", **name | {"unique_id": "m"})
+    assert cancel(topic, successor) == {"cancelled": True, "state": state, "others": 1, "groups": [ANY]}
+    assert states(topic, running["id"], successor, stranger) == ["cancelled", "cancelled", "ready"]
+    assert cancel(topic, successor)["state"] == "cancelled" and found(topic, "n", **scope) == []
+    if state == "in_flight":
+        assert topic.settle("extend", running) == "cancelled"
+
+
+def test_a_predecessor_keeps_its_name_when_its_successor_goes(ada):
+    topic, name = ForkTopic(ada), {"unique_id": "n", "unique_mode": "latest"}
+    running = topic.begin(**name)["id"]
+    assert "others" not in cancel(topic, publish(topic, "second", **name), query="")
+    assert found(topic, "n") == [running] and states(topic, running) == ["in_flight"]
+    third = publish(topic, "third", **name)
+    assert cancel(topic, running)["others"] == 1 and states(topic, running, third) == ["cancelled"] * 2
+
+
+def test_a_redriven_job_is_cancelled_although_the_newest_is_done(ada):
+    topic = ForkTopic(ada)
+    topic.settle("fail", dead := topic.begin(unique_id="n"))
+    topic.settle("ack", done := topic.begin(unique_id="n"))
+    expect(ada.post(topic.group + "/dead-letters/redrive", {}), 200)
+    assert cancel(topic, done["id"]) == {"cancelled": True, "state": "ready", "others": 1, "groups": [ANY]}
+    assert states(topic, dead["id"], done["id"]) == ["cancelled", "done"]
+    assert not cancel(topic, done["id"])["cancelled"]
+
+
+def test_a_slow_group_loses_all_predecessors_also_if_that_takes_several_commands(node, ada):
+    topic, count = ForkTopic(ada), 60
+    for number in range(99):
+        expect(ada.put(f"{topic.path}/groups/slow{number}", {}), 201)
+    for _ in range(count):
+        topic.settle("ack", job := topic.begin(unique_id="n", unique_mode="latest"))
+    before = sum(last_entries(node.holder))
+    assert cancel(topic, job["id"])["others"] == count - 1
+    assert sum(last_entries(node.holder)) - before > 2
+    assert topic.get("/messages")["items"] == [] and states(topic, job["id"]) == ["done"]
+
+
+def test_the_commands_cancel_a_predecessor_too(node, ada):
+    for command, said in ("cancel", "It was running"), ("cancel-job", "in_flight"):
+        topic, name = ForkTopic(ada), {"unique_id": "n", "unique_mode": "latest"}
+        running, successor = topic.begin(**name)["id"], publish(topic, "new", **name)
+        assert said in operate(node.holder, "topics", command, topic.name, "--unique-id", "n")
+        assert states(topic, running, successor) == ["cancelled"] * 2
 
 
 def test_it_needs_the_permission_to_browse(node, ada):

@@ -261,7 +261,9 @@ class OneNode(Work):
         topic = ForkTopic(api(), "invoices")
         for tenant in "acme", "other":
             topic.settle("fail", topic.begin(tenant=tenant))
-        topic.add("reminder", unique_id="invoice 7", tenant="acme")
+        name = {"unique_id": "invoice 7", "unique_mode": "latest", "tenant": "acme"}
+        running = topic.begin(**name)
+        topic.add("reminder", **name)
         topic.add("next", tenant="acme")
         self.go(page, "me/topics/invoices/g", ".find-job")
         self.send(page, ".find-job form", unique_id="invoice 7")
@@ -271,6 +273,8 @@ class OneNode(Work):
         page.click(".cancel-job")
         page.click("dialog .danger")
         self.shows(page, ".find-job .state", ["cancelled"])
+        page.sees("a worker had started it")
+        self.assertEqual(topic.state(running)["state"], "cancelled")
         page.wait("document.querySelector('.tenants tbody button') !== null")
         page.click(".tenants tbody button")
         page.wait("document.querySelector('.tenant .page-tabs') !== null")

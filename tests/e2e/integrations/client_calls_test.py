@@ -8,6 +8,7 @@ import uuid
 import pytest
 
 from clients_support import CLIENTS, App, Mock, Reply, problem
+from forks import ForkTopic
 from harness import Cluster
 from harness.client import ok
 from shared_fixtures import node_fixture
@@ -410,11 +411,12 @@ def test_a_job_is_found_and_cancelled_by_its_name(app, node, mock, language):
     """The mock ignores the filter, as a node of 0.8.0 does."""
     owner, old = node.signup("namer-" + language), mock(lambda seen: Reply(body={"items": [{"id": "1-1"}]}))
     key = ok(owner.post("/v1/api-keys", {"name": "k"}))["key"]
-    ok(owner.put("/v1/topics/named-" + language, {}))
+    topic = ForkTopic(owner, "named-" + language)
+    predecessor = topic.begin(unique_id="invoice 7", unique_mode="latest", tenant="acme")
     job, *shown = app.run(language, [url(node)], """
         const b = new Belfry({ nodes, key }), topic = process.env.TOPIC, tenant = "acme";
         const refusal = call => call.then(show, error => show(error.code, error.message.includes("give that tenant")));
-        show(await b.publish(topic, "remind", { unique_id: "invoice 7", tenant, delay_ms: 600000 }));
+        show(await b.publish(topic, "remind", { unique_id: "invoice 7", unique_mode: "latest", tenant }));
         const { id, body } = await b.findJob(topic, "invoice 7", { tenant });
         show(id, body);
         await refusal(b.cancelJobByName(topic, "invoice 7"));
@@ -427,7 +429,7 @@ def test_a_job_is_found_and_cancelled_by_its_name(app, node, mock, language):
         def refusal(client, **scope):
             try: show(client.cancel_job_by_name(topic, "invoice 7", **scope))
             except BelfryError as error: show(error.code, "give that tenant" in str(error))
-        show(b.publish(topic, "remind", unique_id="invoice 7", tenant="acme", delay_ms=600000))
+        show(b.publish(topic, "remind", unique_id="invoice 7", unique_mode="latest", tenant="acme"))
         message = b.find_job(topic, "invoice 7", tenant="acme")
         show(message["id"], message["body"])
         refusal(b)
@@ -436,6 +438,6 @@ def test_a_job_is_found_and_cancelled_by_its_name(app, node, mock, language):
         refusal(b, tenant="acme")
         refusal(Belfry(os.environ["OLD"], key=key))
     """, key, TOPIC="named-" + language, OLD=old.url)
-    assert shown == [[*job, "remind"], ["not_found", True], [*job, True, "delayed"], ["not_found", False],
+    assert shown == [[*job, "remind"], ["not_found", True], [*job, True, "in_flight"], ["not_found", False],
                      ["upgrading", False]]
-    assert [seen.method for seen in old.seen] == ["GET"]
+    assert [seen.method for seen in old.seen] == ["GET"] and topic.state(predecessor)["state"] == "cancelled"

@@ -283,7 +283,7 @@ export class Belfry {
     const { tenant, key, ...limits } = options;
     const whole = { ...limits, deadlineMs: undefined, [END]: withEnd("cancelJobByName", limits).endsAt };
     const { id } = await this.findJob(topic, uniqueId, { ...whole, tenant, key });
-    return { id, ...await this.api.cancelJob({ topic, id }, whole) };
+    return { id, ...await this.api.cancelJob({ topic, id, by_name: true }, whole) };
   }
 
   worker(topic, group, handler, options) {

@@ -10,6 +10,7 @@ import { complain, tell, useSubmit } from "../ui/parts.js"
 import { say } from "../words.js"
 
 const UNFINISHED = ["delayed", "ready", "parked", "waiting", "in_flight"]
+const STARTED = ["in_flight", "done", "dead", "moved"] // in the group that got furthest
 
 async function idOf(topic, { job, unique_id, tenant, key }) {
   if (Boolean(job.trim()) === Boolean(unique_id)) throw new Problem({ detail: say("idOrName") })
@@ -22,19 +23,22 @@ async function idOf(topic, { job, unique_id, tenant, key }) {
 }
 
 export function FindJob({ topic, group, changed }) {
-  const [job, setJob] = useState(null)
+  const [job, setJob] = useState(null), [isNamed, setNamed] = useState(false)
   const read = id => getExact(`${pathOf(topic, group)}/jobs/${encodeURIComponent(id)}`)
   const [busy, problem, submit] = useSubmit(async fields => {
     setJob(null)
+    setNamed(Boolean(fields.unique_id))
     setJob(await read(await idOf(topic, fields)))
   })
   const act = async () => {
-    const { cancelled } = await call("POST", `${pathOf(topic)}/messages/${job.id}/cancel`)
-    tell(say(cancelled ? "jobCancelled" : "cancelTooLate"))
+    const path = `${pathOf(topic)}/messages/${job.id}/cancel` + (isNamed ? "?by_name=true" : "")
+    const { cancelled, state } = await call("POST", path)
+    tell(say(!cancelled ? "cancelTooLate" : STARTED.includes(state) ? "startedJobCancelled" : "jobCancelled"))
     changed()
     await read(job.id).then(setJob, complain)
   }
-  const cancel = () => confirmFirst({ title: say("cancelJob"), text: say("cancelJobText", { id: job.id }), act })
+  const cancel = () => confirmFirst({ title: say("cancelJob"), act,
+    text: say(isNamed ? "cancelNamedText" : "cancelJobText", { id: job.id }) })
   return html`<section class="find-job"><h2>${say("findJob")}</h2><form onSubmit=${submit}>
     <${Name} name="job" label=${say("messageId")} pattern=" *[0-9]+-[0-9]+ *" />
     <${Name} name="unique_id" label=${say("jobName")} />

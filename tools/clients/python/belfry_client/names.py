@@ -30,6 +30,6 @@ async def cancel_job(runtime: Runtime, send: Any, topic: str, unique_id: str, te
                      key: str | None) -> NamedCancellation:
     """Retries go by the id, since a cancellation erases the name."""
     id = (await find_job(runtime, send, topic, unique_id, tenant, key))["id"]
-    response = await runtime.resolve(send("cancel_job", {"topic": topic, "id": id}))
+    response = await runtime.resolve(send("cancel_job", {"topic": topic, "id": id, "by_name": True}))
     cancellation: NamedCancellation = response.body | {"id": id}
     return cancellation
