@@ -90,6 +90,9 @@ TARGETS = [
     *no_worse("idle node alone*: wake-ups a second", "idle node of three: wake-ups a second"),
     Target("writes, * @ 3x: goodput/s", BASELINE, 0.85),
 
+    Target("* @ over the relay", floor=0.35, goal=1, more_is_better=True),
+    Target("* @ other client's p50, ms", BASELINE, 1.2),
+
     Target("CPU per write, four workers over one", floor=1.3),
     Target("CPU per message, SQS over /v1", floor=1.5),
     Target("publish by 100: disk bytes per byte", floor=9),

@@ -45,6 +45,12 @@ def test_all_leases_end_at_one_moment(bench):
 
 
 @pytest.mark.soak
+def test_each_backlog_of_due_work_is_compared_with_a_relay(bench):
+    rows, _ = bench("due", "--rows=due_one_node", "--rounds=1", "--jobs=1500")
+    assert sum(figure.endswith("over the relay") for figure in rows["due_one_node"]["figures"]) == 4
+
+
+@pytest.mark.soak
 @pytest.mark.needs("root")
 def test_slow_disks_take_turns(bench):
     _, report = bench("slow_disk", "--systems=belfry", "--rounds=1", "--seconds=3")
