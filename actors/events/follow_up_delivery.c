@@ -311,7 +311,9 @@ static enum err gather_overdue(struct procedure *p, struct rows *rows, unsigned 
     }
     const unsigned size =
         procedure_batch_size(p, (struct batch_size_request){KIND_EVENTS, FOLLOW_UPS_APPLY, target, BATCH_ROWS});
-    return gather_batch(p, (struct follow_up_span){in->partition, target, UINT64_MAX, size}, out, &has_more);
+    TRY(gather_batch(p, (struct follow_up_span){in->partition, target, UINT64_MAX, size}, out, &has_more));
+    out->has_more = has_more;
+    return OK;
 }
 
 static enum err begin_round(struct procedure *p)

@@ -79,7 +79,8 @@ static enum err find_targets(struct procedure *p, struct round_targets *out)
 /* Begins at a random target, so that full rounds starve none. */
 static enum err send_batches(struct procedure *p)
 {
-    const struct outbox_delivery *delivery = ((const struct outbox_round *)p->state)->delivery;
+    struct outbox_round *round = p->state;
+    const struct outbox_delivery *delivery = round->delivery;
     struct round_targets targets;
     TRY(find_targets(p, &targets));
     if (targets.ready_len == 0) {
@@ -103,6 +104,7 @@ static enum err send_batches(struct procedure *p)
                 (struct parallel_command){.partition = target, .in = batch.in, .op = batch.op};
             batches.last_numbers[batches.commands.len++] = batch.last_number;
             bytes += batch.bytes;
+            round->has_more |= batch.has_more;
         }
     }
     if (batches.commands.len > 0) {
@@ -127,6 +129,9 @@ static enum err erase(struct procedure *p)
     TRY(find_targets(p, &targets));
     if (targets.delivered_len == 0) {
         return OK;
+    }
+    if (round->has_more) {
+        *((const struct alarm_in *)p->in)->more = true;
     }
     if (round->delivery->range == OUTBOX_PARCELS && targets.delivered_len == 1) {
         erase_one_target(p, outbox, outbox_key_bytes(&targets.delivered[0]));

@@ -33,7 +33,8 @@ struct outbox_batch {
     const void *in; /* the input of the command at the target, in arena memory; NULL: nothing is due */
     uint64_t last_number;
     size_t bytes;
-    uint8_t op; /* 0: that of the delivery */
+    uint8_t op;    /* 0: that of the delivery */
+    bool has_more; /* the target has further rows */
 };
 
 /* How the rows of a range are delivered. */
@@ -48,6 +49,7 @@ struct outbox_delivery {
 struct outbox_round {
     const struct outbox_delivery *delivery;
     struct outbox_receipt receipt;
+    bool has_more; /* behind one of its batches */
 };
 
 /* Call this as the only step of the alarm's procedure. */

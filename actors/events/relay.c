@@ -166,7 +166,39 @@ int64_t relay_due(struct rows *rows)
     return 0;
 }
 
+enum err relay_is_behind(struct rows *rows, bool *out)
+{
+    struct walk walk = walk_of(rows, TABLE_OUTBOX, BYTES_NONE);
+    *out = false;
+    for (size_t count = 0, bytes = 0; count < LIMIT_RELAY_LAG && bytes < LIMIT_RELAY_LAG_BYTES; count++) {
+        struct bytes key, value;
+        enum err err = walk_next(&walk, &key, &value);
+        if (err != OK || outbox_key_prefix(key) >= OUTBOX_FOLLOW_UPS) {
+            return err == ERR_NOT_FOUND ? OK : err;
+        }
+        bytes += value.len;
+    }
+    *out = true;
+    return OK;
+}
+
+enum err relay_has_earlier(const struct command_context *ctx, unsigned target, bool *out)
+{
+    struct bytes value;
+    uint64_t number = 0;
+    enum err err = outbox_seek(ctx->rows, target, &number, &value);
+    *out = err == OK && number < outbox_first_number(ctx);
+    return err == ERR_NOT_FOUND ? OK : err;
+}
+
 /* ---- the procedure ---- */
+
+/* A parcel's part of a batch, which ends at LIMIT_RELAY_LIGHT_BATCH. */
+static unsigned weight_of(const struct parcel *parcel)
+{
+    const struct parcel_type *type = parcel_type_find(parcel->type);
+    return type != NULL && type->is_light ? 1 : LIMIT_RELAY_LIGHT_BATCH / LIMIT_RELAY_BATCH;
+}
 
 /* Gathers the target's oldest parcels. A batch that begins with a report has only reports, for the sake of a full disk.
  */
@@ -180,8 +212,10 @@ static enum err gather(struct procedure *p, struct rows *rows, unsigned target, 
     int64_t units = 0;
     bool is_of_reports = false;
     enum err err = OK;
-    unsigned size = LIMIT_RELAY_BATCH;
-    for (unsigned n = 0; n < size && parcels.len < RELAY_BYTES && units < BUDGET_UNITS; n++, number++) {
+    unsigned size = LIMIT_RELAY_LIGHT_BATCH, weight = 0;
+    for (unsigned n = 0;
+         n < size && weight < LIMIT_RELAY_LIGHT_BATCH && parcels.len < RELAY_BYTES && units < BUDGET_UNITS;
+         n++, number++) {
         struct parcel parcel = {0};
         err = outbox_seek(rows, target, &number, &value);
         if (err == OK) {
@@ -196,12 +230,14 @@ static enum err gather(struct procedure *p, struct rows *rows, unsigned target, 
             size = procedure_batch_size(p, (struct batch_size_request){KIND_EVENTS, op, target, size});
         }
         units += parcel.units;
+        weight += weight_of(&parcel);
         uint32_t len = (uint32_t)value.len;
         buf_add(&parcels, &number, sizeof number);
         buf_add(&parcels, &len, sizeof len);
         buf_add_bytes(&parcels, value);
         *out = (struct outbox_batch){in, number, parcels.len, is_of_reports ? RELAY_DELIVER_REPORTS : 0};
     }
+    out->has_more = err == OK && outbox_seek(rows, target, &number, &value) == OK;
     FIELD_SET(relay_deliver_fields, in, struct relay_deliver, source, (int64_t)alarm->partition);
     FIELD_SET(relay_deliver_fields, in, struct relay_deliver, last, (int64_t)out->last_number);
     FIELD_SET(relay_deliver_fields, in, struct relay_deliver, rows, arena_copy(p->arena, buf_bytes(&parcels)));

@@ -38,6 +38,11 @@ enum err relay_report(struct command_context *ctx, unsigned partition, uint8_t t
 enum err relay_may_hold(struct rows *rows, unsigned target, bool (*is_sought)(int64_t type), unsigned max,
                         bool *out) MUST_USE;
 
+/* For background work that sends parcels faster than the relay may deliver them. Whether the outbox has reached
+ * LIMIT_RELAY_LAG or its bytes; and, in a reducer, whether earlier commands have left parcels for this target. */
+enum err relay_is_behind(struct rows *rows, bool *out) MUST_USE;
+enum err relay_has_earlier(const struct command_context *ctx, unsigned target, bool *out) MUST_USE;
+
 /* The alarm: at once when the outbox holds a parcel that may not linger, or a whole batch. */
 int64_t relay_due(struct rows *rows);
 

@@ -4,6 +4,7 @@
 #include "actors/messages/inner.h"
 #include "actors/messages/search.h"
 #include "actors/services/page_budget.h"
+#include "actors/shared/alarm_backlog.h"
 #include "node/base/walk.h"
 
 const struct field message_erase_in_fields[] = {FIELDS_END};
@@ -92,7 +93,15 @@ static enum err send_erase(struct procedure *p)
     return OK;
 }
 
-const struct step message_erase_steps[] = {{"command", send_erase, false}, {"done", procedure_done, false}, {0}};
+static enum err continue_erasing(struct procedure *p)
+{
+    return alarm_continue_if_due(p, messages_erase_due);
+}
+
+const struct step message_erase_steps[] = {{"command", send_erase, false},
+                                           {"applied", step_await_alarm_command, false},
+                                           {"continue", continue_erasing, false},
+                                           {0}};
 
 /* ---- an account goes ---- */
 

@@ -544,8 +544,9 @@ static const struct op ops[] = {
      .steps = divide_steps, .since = 3},
     {QUEUE_LEFT, OP_PROCEDURE, .name = "left", IN(subscribe_in_fields, subscribe_in),
      .state_size = sizeof(struct subscribe_state), .steps = left_steps, .values_since = subscribe_values_since},
-    {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .state_size = sizeof(struct bytes), .steps = run_due_steps},
-    {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .steps = run_due_dates_steps},
+    {QUEUE_RUN_DUE, OP_PROCEDURE, .name = "ring", .state_size = sizeof(struct run_due_state), .steps = run_due_steps},
+    {QUEUE_RUN_DUE_DATES, OP_PROCEDURE, .name = "ring_dates", .state_size = sizeof(struct run_due_state),
+     .steps = run_due_dates_steps},
     {QUEUE_DO_PUT, OP_COMMAND, .name = "do_put", IN(put_topic_fields, put_topic), .out = topic_fields,
      .etag = topic_tag, .reduce = put_topic_reduce, .has_follow_ups = true,
      .growth = {USAGE_TOPIC_EXTRAS, put_topic_growth}},
@@ -628,7 +629,7 @@ static const struct op ops[] = {
      .background = {.pages_each = 2, .items = run_due_items, .has_more = run_due_has_more}},
     {0}};
 
-static const struct parcel_type parcels[] = {{SLIP, "slip", routing_slip_arrive},
+static const struct parcel_type parcels[] = {{SLIP, "slip", routing_slip_arrive, .is_light = true},
                                              {SLIP_BACK, "slip_back", routing_slip_come_back},
                                              {PARCEL_FORK_CHILDREN, "fork_children", fork_children_take},
                                              {PARCEL_FORK_REPORTS, "fork_reports", fork_reports_take},

@@ -259,9 +259,14 @@ enum err left_reduce(struct command_context *ctx, const void *in, struct reply *
 struct run_due_ask {
     struct fieldset set;
     int64_t max;
-    bool dates; /* messages that have one; else all that goes by now_ms */
+    bool dates;           /* messages that have one; else all that goes by now_ms */
+    bool relay_is_behind; /* so a move waits until its target has taken what it has sent */
 };
 extern const struct field run_due_ask_fields[];
+struct run_due_state {
+    struct bytes unsurveyed; /* for survey_and_shrink */
+    bool relay_is_behind;
+};
 struct run_due_done {
     struct fieldset set;
     bool more;               /* is due already */

@@ -6,6 +6,7 @@
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
 #include "actors/services/page_budget.h"
+#include "actors/shared/alarm_backlog.h"
 #include "actors/shared/steps.h"
 #include "node/base/json_out.h"
 #include "node/base/walk.h"
@@ -116,7 +117,24 @@ static enum err send_drain(struct procedure *p)
     return OK;
 }
 
-const struct step route_drain_steps[] = {{"read", step_read_alarm_partition, false}, {"send", send_drain, false}, {0}};
+/* Fewer events than a batch wait for the next tick, so that a steady flow shares its commands. */
+static int64_t full_batch_due(struct rows *rows)
+{
+    struct route_backlog backlog;
+    return route_backlog_load(rows, &backlog) == OK && backlog.count >= LIMIT_ROUTED_BATCH ? backlog.retry_ms
+                                                                                           : INT64_MAX;
+}
+
+static enum err continue_draining(struct procedure *p)
+{
+    return alarm_continue_if_due(p, full_batch_due);
+}
+
+const struct step route_drain_steps[] = {{"read", step_read_alarm_partition, false},
+                                         {"send", send_drain, false},
+                                         {"applied", step_await_alarm_command, false},
+                                         {"continue", continue_draining, false},
+                                         {0}};
 
 unsigned route_drain_items(const void *in)
 {

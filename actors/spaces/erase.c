@@ -1,5 +1,6 @@
 /* What was deleted is seen by nobody any more, but may have very many rows: an alarm erases them in steps. */
 #include "actors/services/page_budget.h"
+#include "actors/shared/alarm_backlog.h"
 #include "actors/spaces/inner.h"
 #include "node/base/walk.h"
 
@@ -196,4 +197,12 @@ static enum err send_erase(struct procedure *p)
     return OK;
 }
 
-const struct step spaces_erase_steps[] = {{"command", send_erase, false}, {"done", procedure_done, false}, {0}};
+static enum err continue_erasing(struct procedure *p)
+{
+    return alarm_continue_if_due(p, spaces_erase_due);
+}
+
+const struct step spaces_erase_steps[] = {{"command", send_erase, false},
+                                          {"applied", step_await_alarm_command, false},
+                                          {"continue", continue_erasing, false},
+                                          {0}};

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "actors/events/relay.h"
 #include "actors/features.h"
 #include "actors/queue/control/dead_letter_topic.h"
 #include "actors/queue/control/move_back.h"
@@ -175,7 +176,7 @@ enum err move_reduce(struct command_context *ctx, const void *raw, struct reply 
 
 enum { BATCH_MAX = 16, BATCHES_PER_S = 10, BATCH_WORK = 128 /* in moves, for large messages */ };
 
-enum { PARKED_POLL_MS = 1000 };
+enum { PARKED_POLL_MS = 1000, RELAY_POLL_MS = 20 };
 
 /* What a group still has of the messages from before the move. */
 struct remainder {
@@ -203,14 +204,24 @@ static enum err find_remainder(struct queue *queue, const struct queue_group *gr
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
-static enum err send_one(struct queue *queue, struct queue_group *group, struct taken taken, struct message_move *move)
+/* *out_waits: the message stays in the group, because of the relay. */
+static enum err send_one(struct queue *queue, struct queue_group *group, struct taken taken, struct message_move *move,
+                         bool relay_is_behind, bool *out_waits)
 {
     struct queue_message message;
+    *out_waits = false;
     TRY(queue_message_load(queue, taken.number, &message));
     const struct dead_letter_topic target = {move->owner,
                                              move_back_address(queue, move->to, move->resumes_slips, &message)};
     if (target.name.len == 0) {
         fail(move, MOVE_UNKNOWN_ORIGIN);
+        return queue_group_give_back(queue, group, taken, 0);
+    }
+    if (relay_is_behind) {
+        TRY(relay_has_earlier(queue->ctx, partition_of_name(target.name, queue->ctx->partitions), out_waits));
+    }
+    if (*out_waits) {
+        queue_group_is_active(queue, group);
         return queue_group_give_back(queue, group, taken, 0);
     }
     message.flags |= QUEUE_MESSAGE_MOVED;
@@ -235,7 +246,7 @@ static enum err send_one(struct queue *queue, struct queue_group *group, struct 
 
 /* Sets *out_pause_ms to the time until the next batch. */
 static enum err send_batch(struct queue *queue, struct queue_group *group, struct message_move *move,
-                           int64_t *out_pause_ms)
+                           bool relay_is_behind, int64_t *out_pause_ms)
 {
     const int64_t batch = move->rate_limit > 0 ? MIN(MAX(move->rate_limit / BATCHES_PER_S, 1), BATCH_MAX) : BATCH_MAX;
     const uint64_t budget_start = queue->ctx->spent;
@@ -246,7 +257,7 @@ static enum err send_batch(struct queue *queue, struct queue_group *group, struc
          sent++) {
         struct taken taken;
         struct remainder remainder;
-        bool more = false;
+        bool more = false, waits;
         TRY(find_remainder(queue, group, move, &remainder));
         enum err err = remainder.is_blocked ? ERR_NOT_FOUND : receive_take(queue, group, &taken, &more);
         TRY(err == ERR_NOT_FOUND ? find_remainder(queue, group, move, &remainder) : err);
@@ -260,7 +271,11 @@ static enum err send_batch(struct queue *queue, struct queue_group *group, struc
             *out_pause_ms = MAX(*out_pause_ms, 1); /* in another command */
             return OK;
         }
-        TRY(send_one(queue, group, taken, move));
+        TRY(send_one(queue, group, taken, move, relay_is_behind, &waits));
+        if (waits) {
+            *out_pause_ms = MAX(*out_pause_ms, RELAY_POLL_MS);
+            return OK;
+        }
         if (move->rate_limit > 0) {
             *out_pause_ms = (sent * 1000 + move->rate_limit - 1) / move->rate_limit;
         }
@@ -268,7 +283,7 @@ static enum err send_batch(struct queue *queue, struct queue_group *group, struc
     return OK;
 }
 
-enum err message_move_run(struct queue *queue, int64_t at)
+enum err message_move_run(struct queue *queue, int64_t at, bool relay_is_behind)
 {
     struct history history;
     struct message_move *move = &history.newest;
@@ -282,7 +297,7 @@ enum err message_move_run(struct queue *queue, int64_t at)
         fail(move, MOVE_SOURCE_CHANGED);
         err = OK;
     } else if (err == OK) {
-        err = send_batch(queue, group, move, &pause_ms);
+        err = send_batch(queue, group, move, relay_is_behind, &pause_ms);
     }
     queue->moves++;
     err = err == OK ? store(queue, move, history.older, queue->ctx->now_ms + pause_ms) : err;

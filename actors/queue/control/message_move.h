@@ -41,8 +41,9 @@ struct move_in {
 extern const struct field start_move_fields[], cancel_move_fields[], move_ask_fields[];
 enum err move_reduce(struct command_context *ctx, const void *in, struct reply *reply);
 
-/* TIME_MOVE is due. Errors: ERR_NOT_FOUND, no move waits for that time. */
-enum err message_move_run(struct queue *queue, int64_t at) MUST_USE;
+/* TIME_MOVE is due. While the relay is behind, nothing is sent to a partition that has yet to take earlier parcels: the
+ * backlog stays in its topic, and does not fill the outbox. Errors: ERR_NOT_FOUND, no move waits for that time. */
+enum err message_move_run(struct queue *queue, int64_t at, bool relay_is_behind) MUST_USE;
 /* For a message with QUEUE_MESSAGE_MOVED. At its destination it counts as newly published. */
 enum err message_move_arrive(struct command_context *ctx, struct queue_message *message) MUST_USE;
 enum err message_move_come_back(struct queue *queue, struct queue_message message) MUST_USE;

@@ -126,7 +126,8 @@ enum err survey_take(struct procedure *p, const struct topic *topic, struct byte
 
 static enum err send_shrink(struct procedure *p)
 {
-    const struct address address = {((const struct alarm_in *)p->in)->partition, *(const struct bytes *)p->state};
+    const struct run_due_state *state = p->state;
+    const struct address address = {((const struct alarm_in *)p->in)->partition, state->unsurveyed};
     struct surveyed *in = arena_zalloc(p->arena, sizeof *in);
     struct topic topic;
     struct bytes survey;
@@ -144,7 +145,7 @@ static enum err send_shrink(struct procedure *p)
 void survey_and_shrink(struct procedure *p, struct bytes topic)
 {
     static const struct step steps[] = {{"shrink", send_shrink, false}, {0}};
-    *(struct bytes *)p->state = arena_copy(p->arena, topic);
+    ((struct run_due_state *)p->state)->unsurveyed = arena_copy(p->arena, topic);
     procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     procedure_chain(p, steps);
 }

@@ -12,7 +12,7 @@ enum err survey_take(struct procedure *p, const struct topic *topic, struct byte
 /* For the probe: reads what survey_take reads of one shard. */
 enum err survey_read_shard(struct rows *rows, struct bytes topic) MUST_USE;
 
-/* Ends a step of the queue's alarm, whose state is a struct bytes. The rest of the procedure sends DO_SHRINK. */
+/* Ends a step of the queue's alarm, whose state is a struct run_due_state. The procedure then sends DO_SHRINK. */
 void survey_and_shrink(struct procedure *p, struct bytes topic);
 
 #endif

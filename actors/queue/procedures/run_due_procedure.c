@@ -1,18 +1,41 @@
 /* The procedures of the queue's two alarms, which send DO_RUN_DUE. */
+#include <sys/param.h>
+
+#include "actors/events/relay.h"
+#include "actors/features.h"
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/services/page_budget.h"
+#include "actors/window.h"
 
+/* A message that leaves for another topic counts as six moves or more, but takes no longer than two. */
+static unsigned size_beside_others(struct rows *rows, bool dates)
+{
+    struct bytes key, value;
+    const bool sends = !dates && rows_seek_ge(rows, TABLE_QUEUE_TIME, BYTES_NONE, &key, &value) == OK && key.len > 8 &&
+                       (key.ptr[8] == TIME_MOVE || key.ptr[8] == TIME_DEAD);
+    return sends ? LIMIT_QUEUE_DUE_SENDS : LIMIT_QUEUE_DUE_BESIDE;
+}
+
+/* The rows may be old: they only decide the command's size. */
 static enum err run_due_table(struct procedure *p, bool dates)
 {
     const struct alarm_in *in = p->in;
+    struct run_due_state *state = p->state;
+    struct rows *rows = procedure_rows(p, in->partition);
     struct run_due_ask ask = {0};
-    FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, max, LIMIT_QUEUE_DUE_ALONE);
-    if (in->others > 0) {
-        ask.max = in->others < LIMIT_QUEUE_DUE_BESIDE ? LIMIT_QUEUE_DUE_BESIDE / in->others : 1;
+    unsigned max = in->others > 0 ? MAX(1U, size_beside_others(rows, dates) / in->others) : LIMIT_QUEUE_DUE_ALONE;
+    if (!dates) { /* what it sends must not pile up in the outbox */
+        TRY(relay_is_behind(rows, &state->relay_is_behind));
     }
-    ask.max = procedure_batch_size(
-        p, (struct batch_size_request){KIND_QUEUE, QUEUE_DO_RUN_DUE, in->partition, (unsigned)ask.max});
+    if (state->relay_is_behind) {
+        max = MIN(max, (unsigned)LIMIT_QUEUE_DUE_HELD);
+    }
+    if (state->relay_is_behind && CLUSTER_KNOWS(p->known, MOVE_RELAY_SINCE)) {
+        FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, relay_is_behind, true);
+    }
+    FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, max,
+              procedure_batch_size(p, (struct batch_size_request){KIND_QUEUE, QUEUE_DO_RUN_DUE, in->partition, max}));
     FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, dates, dates);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_RUN_DUE, (struct address){in->partition, BYTES_LIT("times")}, &ask,
                       false);
@@ -32,9 +55,10 @@ static enum err run_due_dates(struct procedure *p)
 static enum err run_due_answer(struct procedure *p)
 {
     const struct alarm_in *in = p->in;
+    const struct run_due_state *state = p->state;
     struct run_due_done done = {0};
     TRY(field_unpack(run_due_done_fields, buf_bytes(&p->answer.body), &done));
-    *in->more = done.more;
+    *in->more = done.more && !state->relay_is_behind;
     if (done.unsurveyed.len > 0) {
         survey_and_shrink(p, done.unsurveyed);
     }

@@ -22,8 +22,11 @@
 #include "actors/queue/rows/pending_row.h"
 #include "actors/queue/tenants/turns.h"
 
-const struct field run_due_ask_fields[] = {FIELD_INT(1, run_due_ask, max, 1, LIMIT_QUEUE_DUE_ALONE, FIELD_REQUIRED),
-                                           FIELD_BOOL(2, run_due_ask, dates, 0), FIELDS_END};
+const struct field run_due_ask_fields[] = {
+    FIELD_INT(1, run_due_ask, max, 1, LIMIT_QUEUE_DUE_ALONE, FIELD_REQUIRED),
+    FIELD_BOOL(2, run_due_ask, dates, 0),
+    {FIELD_AT(TYPE_BOOL, 3, run_due_ask, relay_is_behind, 0), .since = MOVE_RELAY_SINCE},
+    FIELDS_END};
 const struct field run_due_done_fields[] = {FIELD_BOOL(1, run_due_done, more, 0),
                                             FIELD_BLOB(2, run_due_done, unsurveyed, LIMIT_TOPIC_BYTES), FIELDS_END};
 
@@ -48,7 +51,7 @@ struct due_run {
     uint8_t table;      /* TABLE_QUEUE_TIME or TABLE_QUEUE_DATE, */
     int64_t now;        /* and what time it is there */
     struct queue queue; /* of the topic that the rows at hand are about */
-    bool open;
+    bool open, relay_is_behind;
     unsigned moves, most; /* until now, and of all; a little more where one thing takes several */
     uint64_t counted;     /* of ctx->spent: what `moves` includes */
     struct budget {
@@ -365,7 +368,7 @@ static enum err due_of_topic(struct due_run *run, struct bytes time)
     case TIME_CATCH_UP: return must(turns_catch_up_all(&run->queue));
     case TIME_ROOM: return room_is_made(run);
     case TIME_SPLIT: return message_rows_split(&run->queue, key_read_u64(rest.ptr));
-    case TIME_MOVE: return message_move_run(&run->queue, (int64_t)key_read_u64(time.ptr));
+    case TIME_MOVE: return message_move_run(&run->queue, (int64_t)key_read_u64(time.ptr), run->relay_is_behind);
     case TIME_RENEWAL: return renewal_ends(run, time, key_read_u64(rest.ptr + 4));
     case TIME_PURGE: return purge_run_due(&run->queue, key_read_u64(rest.ptr));
     case TIME_SWEEP: break;
@@ -528,6 +531,7 @@ enum err run_due_reduce(struct command_context *ctx, const void *in, struct repl
     struct due_run run = {.ctx = ctx,
                           .table = ask->dates ? TABLE_QUEUE_DATE : TABLE_QUEUE_TIME,
                           .now = ask->dates ? ctx->wall_ms : ctx->now_ms,
+                          .relay_is_behind = ask->relay_is_behind,
                           .most = most,
                           .children.ctx = ctx};
     struct queue_key at = {.len = 0};

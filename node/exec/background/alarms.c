@@ -17,6 +17,7 @@
 #include "node/time/stamp.h"
 
 enum { AGAIN_MS = 200 /* pause after a failure */, ALONE_MS = 1000 };
+enum { SLICE_MS = 4 }; /* of each fast tick's interval (alarms.h) */
 
 struct alarm_entry {
     const struct kind *kind;
@@ -52,11 +53,29 @@ struct alarm_run {
     struct arena arena;
     struct alarm_in in;
     struct alarm_entry *entry;
+    bool more;
+    int64_t continues_until_ms; /* the next run may follow immediately; on the boot clock */
 };
 
-static atomic_uint *running_of(const struct node *node)
+/* The module's state: alarms of all partitions. */
+struct alarm_counts {
+    atomic_uint running;
+    atomic_uint backlogged; /* entries with `more` */
+};
+
+static struct alarm_counts *counts_of(const struct node *node)
 {
     return module_state(node, &alarms_module);
+}
+
+static void set_more(const struct node *node, struct alarm_entry *entry, bool more)
+{
+    if (more && !entry->more) {
+        atomic_fetch_add(&counts_of(node)->backlogged, 1);
+    } else if (!more && entry->more) {
+        atomic_fetch_sub(&counts_of(node)->backlogged, 1);
+    }
+    entry->more = more;
 }
 
 static size_t count_alarms(void)
@@ -115,7 +134,7 @@ static struct alarms *alarms_new(struct partition *partition)
 
 static void run_free(struct alarm_run *run)
 {
-    atomic_fetch_sub(running_of(run->call.worker->node), 1);
+    atomic_fetch_sub(&counts_of(run->call.worker->node)->running, 1);
     run->entry->run = NULL;
     reply_close(&run->call.reply);
     arena_close(&run->arena);
@@ -135,10 +154,15 @@ static void run_done(struct call *call)
         failure_streak_add(node, &entry->streak, work, call->err);
         partition->alarms->has_streaks = true;
     }
+    set_more(node, entry, run->more);
     if (!entry->more) { /* the next due time must come from a snapshot that has this run's changes */
         partition->alarms->after = atomic_load_explicit(&partition->commit, memory_order_acquire);
     }
-    tick_soon(partition->alarms);
+    if (entry->more && call->err == OK && clock_boot_ms(node->clock) < run->continues_until_ms) {
+        tick_no_later_than(call->worker, &partition->alarms->timer, call->worker->worker.now_ms);
+    } else {
+        tick_soon(partition->alarms);
+    }
     run_free(run);
 }
 
@@ -147,14 +171,16 @@ static void run(struct partition *partition, struct alarm_entry *entry, int64_t 
     struct alarm_run *run = mem_zalloc(sizeof *run);
     struct node *node = partition->node;
     uint64_t entries = atomic_load_explicit(&state_writer_stats(node->state_writer)->entries, memory_order_relaxed);
-    unsigned at_work = 1 + atomic_fetch_add(running_of(node), 1);
+    const unsigned running = 1 + atomic_fetch_add(&counts_of(node)->running, 1);
+    const unsigned backlogged = atomic_load(&counts_of(node)->backlogged);
+    const unsigned at_work = entry->more ? backlogged : MAX(running, backlogged + 1);
     run->entry = entry;
     if (entries - entry->entries > 1) { /* one entry is the alarm's own */
         entry->alone_ms = boot_ms + ALONE_MS;
     }
+    run->continues_until_ms = boot_ms < entry->alone_ms ? boot_ms - boot_ms % FAST_TICK_MS + SLICE_MS : INT64_MAX;
     bool beside = boot_ms < entry->alone_ms && late_ms < LIMIT_ALARM_LATE_MS;
-    entry->more = false;
-    run->in = (struct alarm_in){partition->number, beside ? at_work : 0, &entry->more};
+    run->in = (struct alarm_in){partition->number, beside ? at_work : 0, &run->more};
     entry->entries = entries;
     run->call = (struct call){.worker = partition->home,
                               .kind = entry->kind,
@@ -275,6 +301,9 @@ static void tick(struct partition *partition)
     struct alarms *alarms = partition->alarms;
     if (!runs_alarms(partition)) {
         alarms->seen = UINT64_MAX;
+        for (size_t i = 0; i < alarms->len; i++) {
+            set_more(node, &alarms->entries[i], false);
+        }
         return;
     }
     alarms->commit = atomic_load_explicit(&partition->commit, memory_order_relaxed);
@@ -378,10 +407,10 @@ void alarms_free(struct alarms *alarms)
 
 unsigned alarms_running(const struct node *node)
 {
-    return atomic_load(running_of(node));
+    return atomic_load(&counts_of(node)->running);
 }
 
-struct module alarms_module = {.size = sizeof(atomic_uint),
+struct module alarms_module = {.size = sizeof(struct alarm_counts),
                                .worker_tick = expire_streaks,
                                .needs_storage = true,
                                .turn_end = {[TURN_AFTER_FLUSH] = alarms_turn_end},
