@@ -49,6 +49,9 @@ TARGETS = [
     Target("messages *published*/s", "NATS", goal=1),
     Target("JavaScript, concurrency 1: jobs/s", "BullMQ", goal=1),
     Target("JavaScript, concurrency 100: jobs/s", "BullMQ", floor=1, goal=3),
+    Target("JavaScript, 100 concurrent publishes: client's CPU per message, µs", "BullMQ", floor=0.8, goal=0.5),
+    Target("JavaScript, 100 concurrent publishes: messages/s", "BullMQ", goal=4),
+    Target("asyncio, 100 concurrent publishes: messages/s", "BullMQ", goal=1),
     Target("A parent with 1,000 children: children/s", "BullMQ", goal=3),
     Target("Server's CPU per job, a child over a plain job", floor=2),
 
