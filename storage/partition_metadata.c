@@ -6,8 +6,12 @@ _Static_assert(sizeof(struct state_partition) == 8 * (PARTITION_METADATA_NUMBERS
 
 void partition_metadata_pack(struct buf *out, const struct state_partition *metadata)
 {
-    buf_add_char(out, PARTITION_METADATA_NUMBERS);
-    buf_add(out, metadata, 8 * (size_t)PARTITION_METADATA_NUMBERS);
+    size_t bytes = offsetof(struct state_partition, terms);
+    if (metadata->terms.len > 0) {
+        bytes += offsetof(struct term_history, notes) + metadata->terms.len * sizeof(struct term_note);
+    }
+    buf_add_char(out, (char)(bytes / 8));
+    buf_add(out, metadata, bytes);
     for (unsigned table = 1; table < STATE_TABLES; table++) {
         const uint64_t *counts = &metadata->counts[table];
         if (table + 4 <= STATE_TABLES && (counts[0] | counts[1] | counts[2] | counts[3]) == 0) {
@@ -28,6 +32,9 @@ enum err partition_metadata_unpack(struct bytes packed, struct state_partition *
     }
     memcpy(out, packed.ptr + 1,
            given < 8 * (size_t)PARTITION_METADATA_NUMBERS ? given : 8 * (size_t)PARTITION_METADATA_NUMBERS);
+    if (out->terms.len > TERM_NOTES) {
+        out->terms.len = TERM_NOTES; /* a later version may keep more */
+    }
     unsigned last = 0;
     for (size_t at = 1 + given; at < packed.len; at += PARTITION_METADATA_TABLE_BYTES) {
         unsigned table = packed.ptr[at];

@@ -3,8 +3,8 @@
  *   how many numbers follow (1) | the numbers (8 each) | of each table that has rows, in order: its id (1) | rows (6)
  *
  * All numbers are little endian. A later version may add numbers at the end of the first part. A reader skips numbers
- * that it does not know, and takes missing ones for 0. With all tables in use the metadata still fits into a leaf of
- * LMDB. */
+ * that it does not know, and takes missing ones for 0; so the unused notes of terms are left out. With 200 tables in
+ * use the metadata still fits into a leaf of LMDB. */
 #ifndef BELFRY_STORAGE_PARTITION_METADATA_H
 #define BELFRY_STORAGE_PARTITION_METADATA_H
 
@@ -13,8 +13,7 @@
 enum {
     PARTITION_METADATA_NUMBERS = offsetof(struct state_partition, counts) / sizeof(uint64_t),
     PARTITION_METADATA_TABLE_BYTES = 7,
-    PARTITION_METADATA_BYTES_MAX =
-        1 + 8 * PARTITION_METADATA_NUMBERS + PARTITION_METADATA_TABLE_BYTES * (STATE_TABLES - 1)
+    PARTITION_METADATA_BYTES_MAX = 1815 /* what a peer accepts; enough for all numbers and 200 tables */
 };
 
 void partition_metadata_pack(struct buf *out, const struct state_partition *metadata);

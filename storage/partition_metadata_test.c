@@ -1,12 +1,14 @@
 /* The bookkeeping row: as short as the tables in use, and read by the versions before and after. */
 #include "storage/partition_metadata.h"
 
+#include "actors/kind.h"
 #include "tests/support/test.h"
 
 static struct state_partition metadata_of(unsigned tables)
 {
     struct state_partition metadata = {
-        .applied_index = 1ULL << 60, .applied_term = 7, .set_hash = UINT64_MAX, .version = 3};
+        .applied_index = 1ULL << 60, .applied_term = 7, .set_hash = UINT64_MAX, .terms.len = TERM_NOTES};
+    metadata.terms.notes[TERM_NOTES - 1].id = 3;
     for (unsigned table = 1; table <= tables; table++) {
         metadata.counts[table] = (1ULL << 40) + table;
     }
@@ -29,11 +31,20 @@ static void test_round_trip(void **unused)
 
 /* LMDB keeps a node in its leaf up to about half a page (2 KB): larger ones get pages of their own, written with each
  * commit. */
-static void test_all_tables_fit_a_leaf(void **unused)
+static void test_the_tables_fit_a_leaf(void **unused)
 {
     (void)unused;
-    assert_true(STATE_TABLES - 1 >= 250);
-    assert_true(PARTITION_METADATA_BYTES_MAX + 64 < 2038);
+    enum { TABLES = 200 };
+    struct state_partition metadata = metadata_of(TABLES);
+    struct buf packed = {0};
+    size_t tables = 0;
+    for (struct table_cursor cursor = {0}; table_next(&cursor) != NULL;) {
+        tables++;
+    }
+    assert_true(tables <= TABLES);
+    partition_metadata_pack(&packed, &metadata);
+    assert_true(packed.len <= PARTITION_METADATA_BYTES_MAX && PARTITION_METADATA_BYTES_MAX + 64 < 2038);
+    buf_free(&packed);
 }
 
 /* A later version adds numbers; an earlier one had fewer. */
@@ -85,7 +96,7 @@ static void test_damage(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_round_trip), cmocka_unit_test(test_all_tables_fit_a_leaf),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_round_trip), cmocka_unit_test(test_the_tables_fit_a_leaf),
                                        cmocka_unit_test(test_more_and_fewer_numbers), cmocka_unit_test(test_damage)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,14 +22,27 @@
 
 enum { STATE_TABLES = 251 }; /* ids are below this, and above 0 */
 
+/* The newest terms in which a partition has applied commands (node/partition/term_history.h). */
+enum { TERM_NOTES = 16 };
+struct term_history {
+    uint64_t version_index; /* since this entry at the latest, the partition has `version` */
+    uint32_t first_term;    /* nothing is known of earlier ones */
+    uint16_t version, len;
+    struct term_note {
+        uint64_t last_index;
+        uint32_t term, id; /* id 0: unknown */
+    } notes[TERM_NOTES];   /* the newest first */
+};
+
 struct state_partition {
     uint64_t applied_index, applied_term;
-    int64_t now_ms;                /* of the newest command (node/partition/command.h) */
-    int64_t order_ms;              /* too */
-    uint64_t order_index;          /* the first entry with that order_ms */
-    uint64_t set_hash;             /* sum of the checksums of all rows */
-    uint64_t installed_index;      /* rows up to there came from another replica, not from this node's log; 0: never */
-    uint64_t version;              /* the newest command version applied (actors/versions.h) */
+    int64_t now_ms;           /* of the newest command (node/partition/command.h) */
+    int64_t order_ms;         /* too */
+    uint64_t order_index;     /* the first entry with that order_ms */
+    uint64_t set_hash;        /* sum of the checksums of all rows */
+    uint64_t installed_index; /* rows up to there came from another replica, not from this node's log; 0: never */
+    uint64_t version;         /* the newest command version applied (actors/versions.h) */
+    struct term_history terms;
     uint64_t counts[STATE_TABLES]; /* rows a table; behind all numbers (partition_metadata.h) */
 };
 

@@ -32,6 +32,7 @@ struct apply_entry {
     struct bytes payload; /* borrowed until done */
     void *outcome;        /* what the callback made of it */
     bool is_skipped;      /* for the callback: a later entry says to skip this one */
+    bool is_sole;         /* for the callback: this process has proposed it as the only member */
 };
 
 struct apply_batch {

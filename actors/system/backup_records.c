@@ -13,15 +13,20 @@ const struct field backup_record_fields[] = {BITS(1, backup_record, created_ms),
                                              BITS(5, backup_record, parent_id),
                                              BITS(6, backup_record, cut_ms),
                                              FIELDS_END};
+const struct field term_record_fields[] = {
+    FIELD_INT(1, term_record, partition, 0, UINT16_MAX, 0), FIELD_INT(2, term_record, term, 0, UINT32_MAX, 0),
+    FIELD_INT(3, term_record, id, 0, UINT32_MAX, 0),        FIELD_INT(4, term_record, last_index, 0, INT64_MAX, 0),
+    FIELD_INT(5, term_record, next_term, 0, UINT32_MAX, 0), FIELDS_END};
 const struct field backup_origin_partition_fields[] = {BITS(1, backup_origin_partition, applied_index),
                                                        BITS(2, backup_origin_partition, applied_term),
                                                        BITS(3, backup_origin_partition, now_ms), FIELDS_END};
 const struct field backup_origin_fields[] = {FIELD_ID(1, backup_origin, cluster, 0),
                                              FIELD_OBJECTS(2, backup_origin, partitions, backup_origin_partition_fields,
                                                            struct backup_origin_partition, 0, 0, 0),
+                                             BITS(3, backup_origin, named_ms), BITS(4, backup_origin, increment_id),
                                              FIELDS_END};
 
-enum { KEY_BYTES = 1 + 8 + 8 };
+enum { KEY_BYTES = 1 + 8 + 8, TERM_KEY_BYTES = 1 + 2 + 2 };
 
 struct record_count {
     struct fieldset set;
@@ -69,6 +74,29 @@ enum err backup_record_reduce(struct command_context *ctx, const void *raw, stru
         return OK; /* its writer has been replaced meanwhile */
     }
     return packed_row_put(ctx->rows, TABLE_BACKUP_RECORD, bytes_of(key, sizeof key), backup_record_fields, in);
+}
+
+static struct bytes term_key(const struct term_record *record, uint8_t out[TERM_KEY_BYTES])
+{
+    out[0] = BACKUP_KEY_TERM;
+    put_be(out + 1, 2, (uint64_t)record->partition);
+    put_be(out + 3, 2, (uint16_t)record->term);
+    return bytes_of(out, TERM_KEY_BYTES);
+}
+
+enum err term_record_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    uint8_t key[TERM_KEY_BYTES];
+    reply->status = 204;
+    return packed_row_put(ctx->rows, TABLE_BACKUP_RECORD, term_key(raw, key), term_record_fields, raw);
+}
+
+bool term_record_exists(struct rows *rows, const struct term_record *record)
+{
+    uint8_t key[TERM_KEY_BYTES];
+    struct term_record row = {0};
+    return record_load(rows, NULL, TABLE_BACKUP_RECORD, term_key(record, key), term_record_fields, &row) == OK &&
+           row.term == record->term;
 }
 
 enum err backup_origin_put(struct rows *rows, const struct backup_origin *origin)

@@ -140,15 +140,16 @@ static bool is_due(uint64_t record_index, uint64_t horizon)
     return record_index != 0 && record_index <= horizon;
 }
 
-static enum err judge_by_records(const struct backup_ledger *ledger, uint64_t horizon, struct branch_tip *tip,
-                                 enum ancestry *out, char *why)
+static enum err look_up_records(const struct backup_ledger *ledger, uint64_t horizon, struct branch_tip *tip,
+                                enum ancestry *out, char *why)
 {
     struct backup_entry *base = tip->point.chain->base;
     TRY(backup_entry_inspect(base, tip->history->place, tip->history->keys, why));
     const struct backup_record *record = backup_ledger_find(ledger, base->created_ms, base->system_hash);
     struct branch_tip first = tip_at(tip, first_unrecorded(record, tip));
     *out = ANCESTRY_UNKNOWN;
-    if (record == NULL && is_due(base->record_index, horizon)) {
+    if (record == NULL && is_due(base->record_index, horizon) &&
+        !backup_ledger_may_have_dropped(ledger, base->created_ms)) {
         *out = ANCESTRY_FOREIGN;
     } else if (first.point.increment == NULL) {
         *out = record != NULL ? ANCESTRY_OWN : ANCESTRY_UNKNOWN;
@@ -165,6 +166,29 @@ static enum err judge_by_records(const struct backup_ledger *ledger, uint64_t ho
     return OK;
 }
 
+/* Where the records are silent, the terms must agree. Nothing passes for own because its term is forgotten. */
+static enum err judge_by_records(const struct backup_ledger *ledger, uint64_t horizon, struct branch_tip *tip,
+                                 enum ancestry *out, char *why)
+{
+    TRY(look_up_records(ledger, horizon, tip, out, why));
+    TRY(*out == ANCESTRY_UNKNOWN ? read_tip(tip, why) : OK);
+    if (*out == ANCESTRY_UNKNOWN && backup_ledger_compare_terms(ledger, &tip->point.manifest) >= TERMS_FORGOTTEN) {
+        *out = ANCESTRY_FOREIGN;
+    }
+    return OK;
+}
+
+/* For a chain of an origin that cannot be read, as after a change of the key: whether its names are recorded. */
+static bool has_names(const struct backup_ledger *ledger, const struct backup_manifest *origin,
+                      const struct branch_tip *tip)
+{
+    int64_t named_ms = tip->point.chain->base->label.made_ms;
+    const struct backup_record restored = {.increment_id = (int64_t)origin->link.id};
+    const struct backup_record *record =
+        named_ms != 0 && named_ms == origin->link.base_ms ? &restored : backup_ledger_find_name(ledger, named_ms);
+    return record != NULL && first_unrecorded(record, tip) == NULL;
+}
+
 /* Of another cluster, a history has only what it was restored from. */
 static enum err judge(const struct backup_ledger *ledger, struct branch_tip *tip, enum ancestry *out, char *why)
 {
@@ -174,8 +198,11 @@ static enum err judge(const struct backup_ledger *ledger, struct branch_tip *tip
     const struct backup_manifest *origin = backup_ledger_origin(ledger, tip->history->cluster);
     *out = ANCESTRY_FOREIGN;
     TRY(origin != NULL ? read_tip(tip, why) : OK);
-    if (origin == NULL || !tip->point.is_exact ||
-        !backup_point_covers(&(struct backup_point){.manifest = *origin}, &tip->point)) {
+    if (origin != NULL && !tip->point.is_exact) {
+        *out = has_names(ledger, origin, tip) ? ANCESTRY_OWN : ANCESTRY_FOREIGN;
+        return OK;
+    }
+    if (origin == NULL || !backup_point_covers(&(struct backup_point){.manifest = *origin}, &tip->point)) {
         return OK;
     }
     TRY(judge_by_records(ledger, origin->books[0].applied_index, tip, out, why));
@@ -270,7 +297,9 @@ static enum err compare_positions(struct branch_tip *one, struct branch_tip *oth
     bool is_behind = false, diverge = false;
     TRY(read_tip(one, why));
     TRY(read_tip(other, why));
-    if (!a->is_exact || !b->is_exact) {
+    if (backup_points_diverge(a, b)) {
+        diverge = true;
+    } else if (!a->is_exact || !b->is_exact) {
         is_behind = b->is_exact && !backup_point_covers(a, b);
     } else if (backup_point_covers(a, b)) {
         TRY(compare_logs(one, b, &diverge, why));
@@ -314,7 +343,7 @@ static enum err compare(struct branch_tip *one, struct branch_tip *other, enum r
     }
     TRY(judge_from(other, one, &ancestry, why));
     *out = ancestry == ANCESTRY_OWN ? RELATION_BEHIND : RELATION_DIVERGED;
-    if (ancestry != ANCESTRY_UNKNOWN ||
+    if (ancestry != ANCESTRY_UNKNOWN || backup_ledger_runs_diverge(one->ledger, other->ledger) ||
         (one->has_timeline && other->has_timeline && one->timeline != other->timeline)) {
         return OK;
     }

@@ -5,9 +5,10 @@
  * restored. Time does not show which of them has the users' writes. So the invariant: nothing passes over, counts or
  * deletes a point unless its own history has all of that point, or the operator has named a history.
  *
- * The records of backup_ledger.h decide that. Where they cannot, as for an earlier release's backups, two points are of
- * different histories if their timelines differ (backup_chain.h), if each is ahead of the other although both had
- * every write, or if the increments of one have another entry where the other ends. Calls block. */
+ * The records of backup_ledger.h decide that, and for a backup without one the notes of node/partition/term_history.h.
+ * Where an earlier release has left neither, two points are of different histories if their runs or timelines differ
+ * (backup_chain.h), if each is ahead of the other although both had every write, or if the increments of one have
+ * another entry where the other ends. Calls block. */
 #ifndef BELFRY_BACKUP_BRANCHES_H
 #define BELFRY_BACKUP_BRANCHES_H
 

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "node/backup/chain_record.h"
+#include "node/partition/term_history.h"
 
 enum {
     COMPLETE_MAX = 8,     /* backups that had every write; none before so many can be ahead */
@@ -240,6 +241,18 @@ bool backup_point_covers(const struct backup_point *point, const struct backup_p
         }
     }
     return true;
+}
+
+bool backup_points_diverge(const struct backup_point *one, const struct backup_point *other)
+{
+    const struct backup_manifest *a = &one->manifest, *b = &other->manifest;
+    for (unsigned p = 0; a->books != NULL && b->books != NULL && p < MIN(a->partitions, b->partitions); p++) {
+        if (term_history_compare(&a->books[p], &b->books[p], p, BYTES_NONE) == TERMS_DIVERGE ||
+            term_history_compare(&b->books[p], &a->books[p], p, BYTES_NONE) == TERMS_DIVERGE) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool backup_point_is_complete(const struct backup_point *point)

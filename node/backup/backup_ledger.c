@@ -2,12 +2,18 @@
 #include "node/backup/backup_ledger.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
-#include "actors/features.h"
+#include "actors/system/system.h"
 #include "node/base/walk.h"
 #include "node/peers/bodies.h"
 
 enum { RECORD_WAIT_MS = 2000 };
+
+struct ledger_run {
+    uint64_t replica;
+    struct run_row row;
+};
 
 /* ---- reading ---- */
 
@@ -28,26 +34,51 @@ static enum err add_origin(struct backup_ledger *ledger, struct bytes value)
         buf_add(&books, &position, sizeof position);
     }
     if (books.len > 0) {
-        const struct backup_manifest manifest = {.cluster = origin.cluster,
-                                                 .partitions = (unsigned)(books.len / sizeof *manifest.books),
-                                                 .books = mem_copy(books.ptr, books.len)};
+        const struct backup_manifest manifest = {
+            .cluster = origin.cluster,
+            .partitions = (unsigned)(books.len / sizeof *manifest.books),
+            .books = mem_copy(books.ptr, books.len),
+            .link = {.id = (uint64_t)origin.increment_id, .base_ms = origin.named_ms}};
         buf_add(&ledger->origins, &manifest, sizeof manifest);
     }
     buf_free(&books);
     return OK;
 }
 
+static enum err add_term(struct backup_ledger *ledger, struct bytes value)
+{
+    struct term_record record = {0};
+    TRY(field_unpack(term_record_fields, value, &record));
+    buf_add(&ledger->terms, &record, sizeof record);
+    return OK;
+}
+
+static enum err add_run(struct backup_ledger *ledger, struct bytes key, struct bytes value)
+{
+    struct ledger_run run = {0};
+    TRY(key.len == sizeof run.replica ? field_unpack(run_row_fields, value, &run.row) : ERR_CORRUPT);
+    memcpy(&run.replica, key.ptr, key.len);
+    buf_add(&ledger->runs, &run, sizeof run);
+    return OK;
+}
+
 enum err backup_ledger_add_row(void *ledger, unsigned partition, uint8_t table, struct bytes key, struct bytes value)
 {
     struct backup_record record = {0};
-    if (partition > 0 || table > TABLE_BACKUP_RECORD) {
+    if (partition > 0 || table > TABLE_RUNS) {
         return ERR_SHUTTING_DOWN;
+    }
+    if (table == TABLE_RUNS) {
+        return add_run(ledger, key, value);
     }
     if (table < TABLE_BACKUP_RECORD || key.len == 0 || key.ptr[0] == BACKUP_KEY_COUNT) {
         return OK;
     }
     if (key.ptr[0] == BACKUP_KEY_ORIGIN) {
         return add_origin(ledger, value);
+    }
+    if (key.ptr[0] == BACKUP_KEY_TERM) {
+        return add_term(ledger, value);
     }
     TRY(field_unpack(backup_record_fields, value, &record));
     buf_add(&((struct backup_ledger *)ledger)->records, &record, sizeof record);
@@ -67,7 +98,10 @@ static enum err load_rows(struct backup_ledger *ledger, struct state_reader *rea
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     ledger->horizon = metadata.applied_index;
-    return OK;
+    for (unsigned p = 0; (err = state_reader_partition(reader, p, &metadata)) == OK; p++) {
+        buf_add(&ledger->books, &metadata, sizeof metadata);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }
 
 enum err backup_ledger_load(struct backup_ledger *ledger, struct id cluster, struct state *state)
@@ -85,7 +119,8 @@ static enum err begin_reading(void *ctx, const struct backup_manifest *manifest)
     struct backup_ledger *ledger = ctx;
     ledger->cluster = manifest->cluster;
     ledger->horizon = manifest->books[0].applied_index;
-    return manifest->books[0].version >= BACKUP_LEDGER_SINCE ? OK : ERR_SHUTTING_DOWN;
+    buf_add(&ledger->books, manifest->books, manifest->partitions * sizeof *manifest->books);
+    return manifest->is_first_layout ? ERR_SHUTTING_DOWN : OK;
 }
 
 enum err backup_ledger_read(struct backup_ledger *ledger, struct backup_place *place, const char *name,
@@ -96,7 +131,7 @@ enum err backup_ledger_read(struct backup_ledger *ledger, struct backup_place *p
     enum err err = keys != NULL ? backup_place_receive(place, name, keys, &sink, &manifest, out_why) : OK;
     backup_manifest_close(&manifest);
     if (err != OK && err != ERR_SHUTTING_DOWN) {
-        ledger->horizon = 0;
+        ledger->horizon = ledger->books.len = 0;
     }
     return err == ERR_IO ? err : OK;
 }
@@ -116,6 +151,9 @@ void backup_ledger_close(struct backup_ledger *ledger)
     }
     buf_free(&ledger->origins);
     buf_free(&ledger->records);
+    buf_free(&ledger->terms);
+    buf_free(&ledger->runs);
+    buf_free(&ledger->books);
 }
 
 /* ---- lookups ---- */
@@ -150,16 +188,61 @@ const struct backup_manifest *backup_ledger_origin(const struct backup_ledger *l
     return NULL;
 }
 
+enum term_verdict backup_ledger_compare_terms(const struct backup_ledger *ledger, const struct backup_manifest *point)
+{
+    const struct state_partition *books = (const void *)ledger->books.ptr;
+    enum term_verdict worst = TERMS_AGREE;
+    for (unsigned p = 0; p < MIN(point->partitions, ledger->books.len / sizeof *books) && point->books != NULL; p++) {
+        enum term_verdict verdict = term_history_compare(&books[p], &point->books[p], p, buf_bytes(&ledger->terms));
+        worst = MAX(worst, verdict);
+    }
+    return worst;
+}
+
+bool backup_ledger_runs_diverge(const struct backup_ledger *one, const struct backup_ledger *other)
+{
+    const struct ledger_run *ours = (const void *)one->runs.ptr, *theirs = (const void *)other->runs.ptr;
+    for (size_t i = 0; i < one->runs.len / sizeof *ours; i++) {
+        for (size_t k = 0; k < other->runs.len / sizeof *theirs; k++) {
+            if (ours[i].replica == theirs[k].replica && ours[i].row.number == theirs[k].row.number &&
+                ours[i].row.run != theirs[k].row.run) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool backup_ledger_may_have_dropped(const struct backup_ledger *ledger, int64_t created_ms)
+{
+    const struct backup_record *records = (const void *)ledger->records.ptr;
+    return ledger->records.len / sizeof *records >= BACKUP_RECORDS_MAX && created_ms <= records[0].created_ms;
+}
+
+const struct backup_record *backup_ledger_find_name(const struct backup_ledger *ledger, int64_t named_ms)
+{
+    const struct backup_record *records = (const void *)ledger->records.ptr;
+    for (size_t i = 0; i < ledger->records.len / sizeof *records && named_ms != 0; i++) {
+        if (records[i].named_ms == named_ms || records[i].created_ms == named_ms) {
+            return &records[i];
+        }
+    }
+    return NULL;
+}
+
 bool backup_ledger_lacks_name(const struct backup_ledger *ledger, int64_t named_ms)
 {
     const struct backup_record *records = (const void *)ledger->records.ptr;
-    size_t len = ledger->records.len / sizeof *records;
-    for (size_t i = 0; i < len; i++) {
-        if (records[i].named_ms == named_ms) {
-            return false;
-        }
+    return ledger->records.len > 0 && named_ms > records[0].created_ms &&
+           backup_ledger_find_name(ledger, named_ms) == NULL;
+}
+
+void backup_ledger_list_names(const struct backup_ledger *ledger, struct buf *out)
+{
+    const struct backup_record *records = (const void *)ledger->records.ptr;
+    for (size_t i = 0; i < ledger->records.len / sizeof *records; i++) {
+        buf_add(out, &records[i].named_ms, sizeof records[i].named_ms);
     }
-    return len > 0 && named_ms > records[0].created_ms;
 }
 
 /* ---- writing ---- */
@@ -176,9 +259,11 @@ uint64_t backup_ledger_record(struct backup_client *client, uint64_t replica, st
     return backup_answer_next(&answers, &answer) && answer.err == OK ? (uint64_t)answer.size : 0;
 }
 
-enum err backup_ledger_add_origin(struct state *state, const struct backup_manifest *manifest, bool is_share)
+enum err backup_ledger_add_origin(struct state *state, const struct backup_manifest *manifest, const char *base,
+                                  bool is_share)
 {
     struct buf partitions = {0};
+    const char *slash = strrchr(base, '/');
     TRY(state_begin(state));
     for (unsigned p = 0; p < manifest->partitions; p++) {
         const struct state_partition *position = is_share ? &manifest->books[p] : state_partition(state, p);
@@ -187,7 +272,9 @@ enum err backup_ledger_add_origin(struct state *state, const struct backup_manif
                                                      position->now_ms};
         field_objects_add(&partitions, backup_origin_partition_fields, &item);
     }
-    const struct backup_origin origin = {body_all(backup_origin_fields), manifest->cluster, buf_bytes(&partitions)};
+    const struct backup_origin origin = {body_all(backup_origin_fields), manifest->cluster, buf_bytes(&partitions),
+                                         backup_name_parse(slash != NULL ? slash + 1 : base).made_ms,
+                                         (int64_t)manifest->link.id};
     enum err err = backup_origin_put(state_rows(state, 0), &origin);
     buf_free(&partitions);
     if (err != OK) {

@@ -361,10 +361,21 @@ struct attempt {
     const char *key;
     size_t name_at; /* in the key */
     struct backup_label label;
+    struct bytes own_ms; /* as for backup_place_tidy */
 };
 
-/* Nothing shows whether somebody still works on an upload. A node's earlier uploads are superseded by its cluster's
- * next one; an operator's, and those of release 0.1.0, which name no cluster, get a day. */
+static bool is_own(const struct attempt *attempt, int64_t made_ms)
+{
+    for (size_t at = 0; at < attempt->own_ms.len; at += sizeof made_ms) {
+        if (memcmp(attempt->own_ms.ptr + at, &made_ms, sizeof made_ms) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Nothing shows whether somebody still works on an upload. A node's earlier uploads are superseded by its history's
+ * next one. All others get a day: an operator's, a clone's, and those of release 0.1.0, which name no cluster. */
 static bool is_abandoned(void *ctx, const char *key)
 {
     const struct attempt *attempt = ctx;
@@ -379,15 +390,15 @@ static bool is_abandoned(void *ctx, const char *key)
     if (other.made_ms == 0 || (has_cluster && !id_eq(other.cluster, attempt->label.cluster))) {
         return false;
     }
-    bool is_superseded = has_cluster && !other.is_manual && !attempt->label.is_manual;
+    bool is_superseded = has_cluster && !other.is_manual && is_own(attempt, other.made_ms);
     return other.made_ms + (is_superseded ? 0 : ABANDONED_MS) < attempt->label.made_ms;
 }
 
-static enum err abort_abandoned(struct s3 *s3, const char *key, const struct backup_label *label)
+static enum err abort_abandoned(struct s3 *s3, const char *key, const struct backup_label *label, struct bytes own_ms)
 {
     char begin[S3_KEY_BYTES + BACKUP_NAME_BYTES];
     const char *slash = strrchr(key, '/');
-    struct attempt attempt = {key, slash == NULL ? 0 : (size_t)(slash + 1 - key), *label};
+    struct attempt attempt = {key, slash == NULL ? 0 : (size_t)(slash + 1 - key), *label, own_ms};
     (void)snprintf(begin, sizeof begin, "%.*s%s", (int)attempt.name_at, key, prefix);
     TRY(s3_upload_clean(s3, begin, is_abandoned, &attempt));
     return s3_upload_clean(s3, key, is_abandoned, &attempt);
@@ -407,7 +418,7 @@ void backup_place_abort_uploads(struct backup_place *place, const char *start)
     (void)(place->s3 != NULL && s3_upload_clean(place->s3, key, is_any, NULL) == OK);
 }
 
-enum err backup_place_tidy(struct backup_place *place, const char *last, char *out_why)
+enum err backup_place_tidy(struct backup_place *place, const char *last, struct bytes own_ms, char *out_why)
 {
     char key[PATH_MAX];
     if (place->s3 == NULL) {
@@ -416,7 +427,7 @@ enum err backup_place_tidy(struct backup_place *place, const char *last, char *o
     }
     const struct backup_label label = backup_name_parse(last);
     backup_place_path(place, last, key);
-    return explain(place, abort_abandoned(place->s3, key, &label), out_why);
+    return explain(place, abort_abandoned(place->s3, key, &label, own_ms), out_why);
 }
 
 /* ---- one backup ---- */
@@ -442,7 +453,7 @@ enum err backup_target_open(const struct backup_where *where, const struct backu
     enum err err = s3_probe(out->s3, out->key, &presence);
     if (err == OK && presence != S3_PRESENT) {
         out->may_exist = presence == S3_UNKNOWN;
-        (void)abort_abandoned(out->s3, out->key, label); /* the key may lack the permission to list */
+        (void)abort_abandoned(out->s3, out->key, label, BYTES_NONE); /* the key may lack the permission to list */
         return OK;
     }
     (void)snprintf(out_why, BACKUP_WHY_BYTES, "the backup %.200s cannot be written: %s", where->path,

@@ -91,8 +91,8 @@ enum err backup_place_remove(struct backup_place *place, const char *name, char 
 /* The names end with a zero byte each. It stops at the first that cannot be deleted. */
 enum err backup_place_remove_many(struct backup_place *place, struct bytes names, char *out_why) MUST_USE;
 /* Deletes what is left of unfinished backups after the attempt named `last`. It spares those that may still be running,
- * and the uploads of other clusters. */
-enum err backup_place_tidy(struct backup_place *place, const char *last, char *out_why) MUST_USE;
+ * and the uploads of other clusters. own_ms: the times in the names that this history has recorded, as int64_t. */
+enum err backup_place_tidy(struct backup_place *place, const char *last, struct bytes own_ms, char *out_why) MUST_USE;
 
 /* ---- one backup, for the commands ---- */
 

@@ -40,7 +40,8 @@ static enum err check_covered(struct retention_pass *pass, struct history_chain 
     TRY(backup_point_read_end(&pass->history, chain, &end, why));
     *out = pass->retention->is_current || backup_point_is_complete(&pass->confirmed);
     if (end.manifest.books != NULL) {
-        *out = backup_point_covers(&pass->confirmed, &end) && (end.is_exact || *out);
+        *out = backup_point_covers(&pass->confirmed, &end) && !backup_points_diverge(&pass->confirmed, &end) &&
+               (end.is_exact || *out);
     }
     backup_manifest_close(&end.manifest);
     return OK;

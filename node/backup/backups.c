@@ -30,6 +30,7 @@ enum {
     LOCK_MS_MIN = 60000, /* a node may hold the directory's lock for an interval, and at least so long */
     AGAIN_MS_MIN = 500,
     AGAIN_MS_MAX = 600000,
+    SLOT_MS_MAX = 60000,  /* a backup that begins later than this, or than half a period, moves the schedule */
     BASE_RETRY_MS = 5000, /* after a failed base, beyond the time that it took */
     RECHECK_MS = 1000,    /* between checks of a directory that cannot be used */
     HUNG_MS = 5000,       /* a check that takes so long counts as failed */
@@ -70,6 +71,8 @@ struct backups {
     char confirmed[BACKUP_NAME_BYTES]; /* the last good backup of this node; the job's alone */
     bool is_confirmed_current;         /* the node did not lag then; the job's alone */
     int64_t rejudge_ms;                /* the time from a turn until the place is judged again; 0: never */
+    int64_t due_ms;                    /* when the next scheduled backup was due at the last look; the job's alone */
+    int64_t slot_ms;                   /* the date that the last good backup counts for; the job's alone */
     bool has_reported_history;         /* the job's alone */
     struct ledger_barrier barrier;
     struct backup_process process;
@@ -261,20 +264,29 @@ static void tend_barrier(struct ledger_barrier *barrier, struct node_worker *wor
     }
 }
 
+/* Close the ledger in any case. */
+static bool load_ledger(struct backups *backups, struct backup_ledger *out)
+{
+    *out = (struct backup_ledger){.cluster = backups->cluster};
+    CHECK(pthread_mutex_lock(&backups->mutex) == 0);
+    bool is_loaded = backups->node != NULL && backups->node->state_writer != NULL &&
+                     backup_ledger_load(out, backups->cluster, backups->node->state) == OK;
+    CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
+    return is_loaded;
+}
+
 /* is_current: the node has every record of a backup or increment in the branches. */
 static enum err judge_branches(struct backups *backups, struct backup_branches *branches, bool is_current,
                                char *out_why)
 {
-    struct backup_ledger ledger = {.cluster = backups->cluster};
+    struct backup_ledger ledger;
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
     const struct branch_viewer viewer = {.ledger = &ledger,
                                          .has_timeline = backups->branch.has_timeline,
                                          .awaits_timeline = backups->has_increments,
                                          .timeline = backups->branch.timeline};
-    bool is_loaded = backups->node != NULL && backups->node->state_writer != NULL &&
-                     backup_ledger_load(&ledger, backups->cluster, backups->node->state) == OK;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    if (is_loaded && is_current) {
+    if (load_ledger(backups, &ledger) && is_current) {
         ledger.horizon = UINT64_MAX;
     }
     enum err err = backup_branches_judge(branches, &backups->catalog, viewer, out_why);
@@ -445,6 +457,18 @@ static enum err retain(struct backups *backups, const struct place_access *acces
     return err;
 }
 
+static enum err remove_unfinished(struct backups *backups, struct backup_place *place, const char *last, char *out_why)
+{
+    struct backup_ledger ledger;
+    struct buf own_ms = {0};
+    (void)load_ledger(backups, &ledger);
+    backup_ledger_list_names(&ledger, &own_ms);
+    enum err err = backup_place_tidy(place, last, buf_bytes(&own_ms), out_why);
+    backup_ledger_close(&ledger);
+    buf_free(&own_ms);
+    return err;
+}
+
 /* Deletes what is too much. Returns the size of the backup that was just made. */
 static uint64_t tidy(struct backups *backups, const char *made, bool good, size_t keep)
 {
@@ -455,8 +479,7 @@ static uint64_t tidy(struct backups *backups, const char *made, bool good, size_
     enum err err = access_open(backups, 2, &access, why);
     if (err == OK) {
         err = good ? retain(backups, &access, keep, why) : OK;
-        enum err tidied =
-            backup_place_tidy(access.place, made, why); /* also without the permission to delete objects */
+        enum err tidied = remove_unfinished(backups, access.place, made, why); /* also if it may delete no objects */
         err = err == OK ? tidied : err;
     }
     access_close(&access);
@@ -577,6 +600,9 @@ static void note_result(struct backups *backups, bool good, const char *said, ui
     backups->bytes = bytes;
     backups->behind_ms = standing.behind_ms;
     if (good) {
+        int64_t late_ms = standing.date_ms - backups->due_ms;
+        bool is_on_time = late_ms >= 0 && late_ms <= MIN(backups->every_s * 1000 / 2, SLOT_MS_MAX);
+        backups->slot_ms = is_on_time ? backups->due_ms : standing.date_ms;
         backups->good_ms = standing.date_ms;
         backups->named_ms = backup_name_parse(backups->confirmed).made_ms;
     }
@@ -704,16 +730,18 @@ static bool is_the_one(struct backups *backups, bool is_overdue)
 }
 
 /* A backup is due every_s after the newest one, also if that was made before a restart or by another node. After a
- * failure it stays due. *out_ms: look again after so long. */
+ * failure it stays due. This node's own counts for the time at which it was due, so that the time of the listings does
+ * not add to each period. *out_ms: look again after so long. */
 static bool is_due(struct backups *backups, int64_t *out_ms)
 {
     int64_t newest_ms = look(backups).date_ms, now_ms = standing_of(backups).date_ms;
     CHECK(pthread_mutex_lock(&backups->mutex) == 0);
-    int64_t every_ms = backups->every_s * 1000, last_ms = backups->good_ms;
+    int64_t every_ms = backups->every_s * 1000, own_ms = backups->good_ms;
     CHECK(pthread_mutex_unlock(&backups->mutex) == 0);
-    last_ms = last_ms > now_ms ? 0 : last_ms; /* the clock was set back */
+    int64_t last_ms = own_ms > now_ms ? 0 : own_ms; /* the clock was set back */
     last_ms = newest_ms > last_ms && newest_ms <= now_ms + BACKUP_SKEW_MS ? newest_ms : last_ms;
-    int64_t left_ms = last_ms + every_ms - now_ms, again_ms = every_ms / 10;
+    backups->due_ms = (last_ms == own_ms && own_ms != 0 ? backups->slot_ms : last_ms) + every_ms;
+    int64_t left_ms = backups->due_ms - now_ms, again_ms = every_ms / 10;
     again_ms = again_ms < AGAIN_MS_MIN ? AGAIN_MS_MIN : again_ms > AGAIN_MS_MAX ? AGAIN_MS_MAX : again_ms;
     *out_ms = left_ms > 0 ? left_ms : again_ms;
     return every_ms > 0 && left_ms <= 0 && is_the_one(backups, -left_ms >= 2 * again_ms);

@@ -42,7 +42,8 @@ static bool is_idle_entry(const struct backup_entry_item *entry)
     return entry->kind != ENTRY_COMMAND || command_is(entry->payload, KIND_SYSTEM, SYSTEM_TICK) ||
            command_is(entry->payload, KIND_SYSTEM, SYSTEM_RUN) ||
            command_is(entry->payload, KIND_EXPIRY, EXPIRY_ERASE) ||
-           command_is(entry->payload, KIND_SYSTEM, SYSTEM_RECORD_BACKUP);
+           command_is(entry->payload, KIND_SYSTEM, SYSTEM_RECORD_BACKUP) ||
+           command_is(entry->payload, KIND_SYSTEM, SYSTEM_RECORD_TERM);
 }
 
 bool gather_is_idle(struct gather *gather, const struct state_partition *earlier)

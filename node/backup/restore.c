@@ -181,6 +181,7 @@ bool archive_adopt_metadata(struct state *state, unsigned partition, const struc
     metadata->order_ms = from->order_ms;
     metadata->order_index = from->order_index;
     metadata->version = from->version;
+    metadata->terms = from->terms;
     return true;
 }
 
@@ -229,7 +230,7 @@ static enum err finish_state(struct restore *restore)
     if (restore->with_log != NULL) {
         TRY(log_tail_apply(&restore->tail, restore->state, restore->why, sizeof restore->why));
     }
-    TRY(backup_ledger_add_origin(restore->state, restore->manifest, restore->share != NULL));
+    TRY(backup_ledger_add_origin(restore->state, restore->manifest, restore->chain.plan.base, restore->share != NULL));
     if (restore->share != NULL) {
         TRY(restore_epoch_begin_share(restore->state, restore->manifest,
                                       restore->share->plan.planned_ms - oldest->reached_ms));

@@ -151,6 +151,7 @@ static enum err repair_partition(struct salvage *salvage, const struct recovery 
     metadata->order_ms = before->order_ms;
     metadata->order_index = before->order_index;
     metadata->version = before->version;
+    metadata->terms = before->terms;
     if (metadata->applied_index > 0 && apply_configuration(rows, &encoded, &index) != OK) {
         struct raft_group_members sole = {.len = 1, .list[0] = {.replica = salvage->replica, .role = RAFT_GROUP_VOTER}};
         encoded = raft_group_members_encode(&sole);

@@ -19,6 +19,7 @@
 #include "node/partition/holding.h"
 #include "node/partition/install.h"
 #include "node/partition/install_send.h"
+#include "node/partition/term_records.h"
 #include "node/peers/peer_net.h"
 #include "node/peers/peers.h"
 #include "node/peers/runs.h"
@@ -539,6 +540,7 @@ void members_tend(struct node_worker *worker)
         runs_note_progress(node->runs, partition->number, raft_group_progress(partition->group));
         forget_dropped(partition);
         install_tend(partition);
+        term_records_tend(partition, now_ms);
         if (partition->number == 0) {
             publish_system(node, partition, rows);
             tell_removed(worker, rows);

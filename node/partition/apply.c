@@ -17,6 +17,7 @@
 #include "node/partition/command.h"
 #include "node/partition/dry_rows.h"
 #include "node/partition/full_outbox.h"
+#include "node/partition/term_history.h"
 
 _Static_assert((int)TABLE_IDEM_COUNT < (int)TABLE_SKIPS, "skips.h has the next tables");
 _Static_assert((int)TABLE_BLOCKS < (int)TABLE_FIRST && (int)TABLE_LAST < (int)STATE_TABLES, "kinds have the rest");
@@ -476,18 +477,20 @@ _Noreturn void apply_crash(uint16_t group, const struct apply_entry *entry)
 
 enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct apply_entry *entry)
 {
+    struct state_partition *metadata = state_partition_edit(state, group);
     if (entry->kind == ENTRY_CHANGE) {
-        return apply_put_configuration(state_rows(state, group), entry->index, entry->payload);
+        TRY(apply_put_configuration(state_rows(state, group), entry->index, entry->payload));
     }
     if (entry->kind != ENTRY_COMMAND) {
+        term_history_note(metadata, entry);
         return OK;
     }
     struct outcome *out = mem_zalloc(sizeof *out);
     struct activity activity = {.describe = describe, .subject = &(struct applying){group, entry}};
     activity_enter(&activity);
-    enum err err = entry->is_skipped ? skip_command(state, group, entry, out)
-                                     : apply_command(state_rows(state, group), state_partition_edit(state, group),
-                                                     *(const unsigned *)ctx, group, entry, out);
+    enum err err = entry->is_skipped
+                       ? skip_command(state, group, entry, out)
+                       : apply_command(state_rows(state, group), metadata, *(const unsigned *)ctx, group, entry, out);
     activity_leave(&activity);
     if (err != OK) {
         outcome_free(out);
@@ -498,6 +501,7 @@ enum err apply_entry(void *ctx, struct state *state, uint16_t group, struct appl
             entry->index; /* not carried out, or an answer that an earlier version kept without its index */
     }
     entry->outcome = out;
+    term_history_note(metadata, entry);
     return OK;
 }
 

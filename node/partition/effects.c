@@ -171,6 +171,19 @@ static void apply_done(struct apply_batch *batch)
     worker_post(&apply->partition->home->worker, &apply->done);
 }
 
+/* Whether the entry is the first command of a term that this process leads as the only member. */
+static bool begins_sole_term(struct partition *partition, const struct raft_group *group,
+                             const struct raft_group_entry *entry)
+{
+    struct raft_group_members members;
+    if (entry->kind != ENTRY_COMMAND) {
+        return false;
+    }
+    partition->commanded_term = entry->term;
+    raft_group_members(group, &members);
+    return members.len == 1 && raft_group_is_leader(group) && raft_group_term(group) == entry->term;
+}
+
 static void on_apply(void *ctx, struct raft_group *group, const struct raft_group_entry *entry)
 {
     struct partition *partition = ctx;
@@ -202,8 +215,9 @@ static void on_apply(void *ctx, struct raft_group *group, const struct raft_grou
     }
     partition->building_bytes += entry->payload.len;
     bool is_skipped = UNLIKELY(partition->halt.skips.len > 0) && halt_take_skip(partition, entry);
+    bool is_sole = UNLIKELY(entry->term != partition->commanded_term) && begins_sole_term(partition, group, entry);
     batch->entries[batch->len++] =
-        (struct apply_entry){entry->kind, entry->index, entry->term, entry->payload, NULL, is_skipped};
+        (struct apply_entry){entry->kind, entry->index, entry->term, entry->payload, NULL, is_skipped, is_sole};
 }
 
 /* The system partition's applied index tells peers what this disk holds (node/peers/runs.h), and a start must find

@@ -90,6 +90,10 @@ struct partition {
     int64_t unleased_ms;    /* this node leads without a lease since then; 0: it has one */
     bool is_placed;         /* the leader found nothing to change or to wait for (node/membership/group_leader.h) */
     uint64_t members_index; /* of the membership that members_tend has published; 0: it may change at any time */
+    /* For node/partition/term_history.h: the term of the last command that was handed to the state writer, and the
+     * last term in which this leader found all old notes recorded. */
+    uint64_t commanded_term, recorded_term;
+    int64_t record_due_ms;
 
     atomic_int_fast64_t paused_until_ms; /* boot clock; any worker writes it (node/partition/pause.h) */
     atomic_int_fast64_t hurry_until_ms;  /* the same (node/partition/apply_pace.h) */

@@ -318,6 +318,8 @@ int main(int argc, char **argv)
     for (unsigned group = 0; group < groups; group++) {
         replay_group(replayed, identity.partitions, (uint16_t)group, &loader.groups[group],
                      state_partition(stored, group)->applied_index);
+        /* The notes of terms depend on the release and the process that applied the entries. */
+        state_partition_edit(replayed, group)->terms = state_partition(stored, group)->terms;
         free(loader.groups[group].entries);
     }
     require(state_commit(replayed), "commit");

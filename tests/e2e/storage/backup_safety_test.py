@@ -9,7 +9,7 @@ import resource
 import shutil
 import signal
 import subprocess
-from datetime import datetime
+from datetime import datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -237,8 +237,9 @@ def test_nodes_that_share_a_directory_make_one_backup_for_each_interval(tmp_path
             return "".join(node.log_text() for node in cluster.nodes)
         cluster.wait("four backups", lambda: logs().count('"backup made') >= 4)
         assert "(conflict)" not in logs()
-    times = [datetime.fromisoformat(item["created_at"]) for item in listed(Directory(tmp_path))]
-    assert len(times) >= 3 and all((b - a).total_seconds() >= 1 for a, b in zip(times, times[1:])), times
+    times = [datetime.strptime(item["name"].split("-")[1], "%Y%m%dT%H%M%S%fZ") for item in listed(Directory(tmp_path))]
+    gaps = [(b - a).total_seconds() - (k - i) for i, a in enumerate(times) for k, b in enumerate(times) if k > i]
+    assert len(times) >= 3 and min(gaps) >= -0.5, times  # a backup that is up to half a period late delays no other
 
 
 @pytest.mark.parametrize("hangs", [False, True])
@@ -287,13 +288,21 @@ def test_incomplete_list_is_an_error(bucket, page):
     assert "incomplete list" in fails("backups", "list", bucket.path, *bucket.flags)
 
 
+def clones_name(names):
+    """Has the cluster's id and a time just before the node's backups, but the cluster has no record of it."""
+    time = re.search(r"\d{8}T\d{9}", names[0])[0]
+    earlier = datetime.strptime(time, "%Y%m%dT%H%M%S%f") - timedelta(seconds=1)
+    return names[0].replace(time, earlier.strftime("%Y%m%dT%H%M%S%f")[:-3])
+
+
 def test_node_deletes_nothing_after_an_unconfirmed_backup_and_aborts_only_abandoned_uploads(bucket, source):
     with backing_up_to(bucket, source) as node:
         node.start()
         names = [made_name(node) for _ in range(2)]
         old = "backups/belfry-20200101T000000000Z"
         running = {f"{old}-{source.cluster}.backup", "backups/belfry-other.backup",
-                   "backups/" + names[0].replace(".backup", "-manual.backup")}
+                   "backups/" + names[0].replace(".backup", "-manual.backup"),
+                   "backups/" + clones_name(names)}
         abandoned = {"backups/" + names[0], f"{old}-{node.identity('cluster')}-manual.backup", f"{old}.backup"}
         bucket.server.uploads.update(dict.fromkeys(running | abandoned, b""))
         bucket.server.stores, bucket.server.completion = False, b""

@@ -3,6 +3,8 @@ import contextlib
 import itertools
 import re
 import shutil
+import signal
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -14,6 +16,7 @@ from fake_s3 import FakeS3
 from harness import Cluster, Node, free_ports, wait
 from harness import client as harness_client
 from harness.cli import fails, operate, succeeds
+from harness.processes import halt
 from releases import LAST_RELEASE, release_binary
 
 pytestmark = pytest.mark.needs("time")
@@ -117,6 +120,143 @@ def test_a_clone_that_is_ahead_everywhere_neither_deletes_nor_passes_for_the_ori
     original.start()
     wait("the original has looked", lambda: foreign(original) == 1)
     assert original.metric("belfry_backup_last_success_seconds") == pytest.approx(made_s, abs=0.5)
+
+
+def offline_backup(node, place):
+    place.dir.mkdir(exist_ok=True)
+    operate(node, "backup", *place.source)
+
+
+def hold(node, monkeypatch):
+    """Starts the node with the last release, and holds its upgrade."""
+    monkeypatch.setattr(harness_client, "observers", [])
+    node.binary = release_binary(LAST_RELEASE)
+    user = node.start().signup("ada")
+    operate(node, "upgrade", "hold")
+    return user
+
+
+def copy_running(node, copy):
+    halt(node.process.pid)
+    shutil.copytree(node.data, copy.data, ignore=shutil.ignore_patterns("*.sock"))
+    node.send_signal(signal.SIGCONT)
+    return copy
+
+
+def outrun(clone, user, starts=2):
+    """The clone gets further than its original in every partition, and makes a backup."""
+    for _ in range(starts - 1):
+        remind(clone.start().client(user.token), "clone0")
+        clone.stop()
+    back_up(clone.start(), user, count=0)
+    return back_up(clone, user, "clone", 20)
+
+
+@pytest.mark.parametrize("copy, starts", [(copy_to, 1), (copy_to, 2), (copy_running, 2), (copy_to, 20)])
+def test_the_backup_of_a_stopped_node_does_not_pass_for_a_clones(directory, new_node, copy, starts):
+    original = new_node(directory, *NO_INCREMENTS)
+    user = original.start().signup("ada")
+    clone = copy(original, new_node(directory, *NO_INCREMENTS))
+    remind(original.client(user.token), "original")
+    original.stop()
+    offline_backup(original, directory)
+    theirs = outrun(clone, user, starts)
+    assert set(choices(directory, user)) == {frozenset({"original"}), frozenset(theirs)} and foreign(clone) == 1
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+@pytest.mark.parametrize("copy", [copy_to, copy_running])
+@pytest.mark.parametrize("original_is, clone_is", [("held", "held"), ("old", "held"), ("old", "upgraded")])
+def test_a_backup_from_before_the_upgrades_end_does_not_pass_for_a_clones(directory, new_node, monkeypatch, copy,
+                                                                          original_is, clone_is):
+    flags = *NO_INCREMENTS, "--backup-keep", "1"
+    original = new_node(directory, *flags)
+    user = hold(original, monkeypatch)
+    if original_is == "held":
+        original.stop()
+        original.binary = None
+        original.start()
+    clone = copy(original, new_node(directory, *flags))
+    ours = back_up(original, user, "original")
+    original.stop()
+    if clone_is == "upgraded":
+        operate(clone.start(), "upgrade", "finish", "--yes")
+        wait("the upgrade ends", lambda: not clone.metric("belfry_upgrade_pending"))
+        clone.stop()
+    theirs = outrun(clone, user)
+    assert set(choices(directory, user)) == {frozenset(ours), frozenset(theirs)} and foreign(clone) == 1
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+def test_two_copies_of_the_last_release_differ_by_their_runs(directory, new_node, monkeypatch):
+    original, clone = new_node(directory, *NO_INCREMENTS), new_node(directory, *NO_INCREMENTS)
+    user = hold(original, monkeypatch)
+    copy_to(original, clone).binary = original.binary
+    ours = back_up(original, user, "original")
+    original.stop()
+    operate(clone.start(), "upgrade", "hold")  # for another entry in the system partition
+    theirs = back_up(clone, user, "clone", 20)
+    assert set(choices(directory, user)) == {frozenset(ours), frozenset(theirs)}
+
+
+@pytest.mark.release
+@pytest.mark.needs("history")
+def test_backups_across_a_held_upgrade_and_its_rollback_need_no_choice(directory, new_node, monkeypatch):
+    node = new_node(directory, *NO_INCREMENTS)
+    user, written = hold(node, monkeypatch), set()
+    for number, binary in enumerate((None, node.binary, None, None)):
+        written |= back_up(node, user, f"{number}.")
+        node.kill() if number == 2 else node.stop()
+        if number != 2:
+            offline_backup(node, directory)
+        node.binary = binary
+        back_up(node.start(), user, count=0)
+        assert foreign(node) == 0 and directory.titles(user) == written
+    operate(node, "upgrade", "finish", "--yes")
+    written |= back_up(node, user, "finished")
+    assert foreign(node) == 0 and directory.titles(user) == written
+
+
+def test_backups_of_a_stopped_node_need_no_choice_after_more_terms_than_the_metadata_holds(directory, new_node):
+    node = new_node(directory, *NO_INCREMENTS)
+    user, written = node.start().signup("ada"), {f"term{number}" for number in range(20)}
+    for title in sorted(written):
+        remind(node.client(user.token), title)
+        node.stop()
+        offline_backup(node, directory)
+        node.start()
+    assert directory.titles(user) == written
+    back_up(node, user, count=0)
+    assert foreign(node) == 0 and directory.titles(user) == written
+
+
+@pytest.mark.parametrize("interval", ["0", "1"])
+def test_a_new_key_after_a_restore_makes_no_backup_foreign(directory, new_node, interval):
+    original, restored = (new_node(directory, "--backup-increment-s", interval) for _ in range(2))
+    user = original.start().signup("ada")
+    written = back_up(original, user, "first") | back_up(original, user, "second")
+    if interval != "0":
+        written |= write(original, user, "increment", 1)
+    original.kill()
+    operate(restored, "restore", *directory.source)
+    directory.key.unlink()
+    succeeds("secret", directory.key)
+    written |= back_up(restored.start(), user, "restored")
+    assert foreign(restored) == 0 and directory.titles(user) == written
+
+
+@pytest.mark.needs("simulation")
+def test_slow_listings_do_not_lengthen_the_period(tmp_path, new_node):
+    with contextlib.closing(FakeS3()) as s3:
+        list_objects = s3.list_objects
+        s3.list_objects = lambda request: time.sleep(0.05) or list_objects(request)
+        node = new_node(Place.in_s3(tmp_path, s3.server_port), *NO_INCREMENTS, "--backup-every-s", "3",
+                        "--backup-keep", "2").start()
+        wait("the place is full", lambda: len(made_by(node)) == 3, 40)
+        time.sleep(13 * 3 + 1)
+        assert len(made_by(node)) == 3 + 13
 
 
 def test_an_image_that_only_booted_hides_no_later_write(place, new_node):

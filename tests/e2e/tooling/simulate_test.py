@@ -131,9 +131,14 @@ def test_an_operator_who_slips_loses_nothing(simulate):
     assert done.returncode == 0
 
 
-@pytest.mark.parametrize("story", ["single", "cluster", "backups", "image", "restores"])
+@pytest.mark.parametrize("story", ["single", "cluster", "backups", "image", "restores", "unrecorded"])
 def test_clones_stop_no_original_and_lose_no_write(simulate, story):
     assert simulate(f"--search forming --seed 1 --runs 2 --nodes 3 --only clone-{story}").returncode == 0
+
+
+@pytest.mark.needs("history")
+def test_a_clone_hides_no_backup_during_a_held_upgrade(simulate):
+    assert simulate("--search forming --seed 1 --runs 2 --nodes 3 --only clone-upgrade").returncode == 0
 
 
 @pytest.mark.old_releases

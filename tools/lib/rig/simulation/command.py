@@ -108,7 +108,7 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
         parser.error(f"{MEMORY} needs 1 GiB of free space for each job")
     if options.old_binary and not Path(options.old_binary).is_file():
         parser.error(f"--old-binary: {options.old_binary} is missing")
-    if "upgrade" in kinds and not options.old_binary:
+    if {"upgrade", "clone-upgrade"} & set(kinds) and not options.old_binary:
         try:
             options.old_binary = last_release()
         except subprocess.CalledProcessError:

@@ -60,6 +60,9 @@ The names for `--only`, and what happens:
 - `clone-image`: The machines are lost, and their old images run for some seconds before the restore.
 - `clone-rollback`: A single node goes back to a snapshot, at another address. Then the undone writes are pruned.
 - `clone-restores`: A node is restored twice, from the newest point or from an old file, and runs in between.
+- `clone-unrecorded`: The original's last backup is of a stopped node, or of one without a quorum. The clone then gets
+  further in every partition.
+- `clone-upgrade`: The same while the upgrade from the last release is held, so that no backup is recorded.
 
 Of twins that link, exactly one stays ready: one with writes since the copy, and then the longer run. Members with a
 majority stay ready, and no copy gets an absent node's place. Both sides report the copy, and no advice erases the last
@@ -75,9 +78,9 @@ from harness import WaitTimeout, settings
 from rig.lab import Unavailable
 from rig.machine import CommandFailed
 from rig.simulation import world
-from rig.simulation.forming import clones, oracle, shared_backups, slips, stories
+from rig.simulation.forming import clones, oracle, shared_backups, slips, stories, unrecorded_backups
 from rig.simulation.forming.site import BALLAST_MIB, RESERVE_MIB, Site
-from rig.simulation.healing.search import print_state
+from rig.simulation.healing.search import OLD_BINARY, print_state
 from rig.simulation.lab import SimulatedLab
 from rig.simulation.launcher import BINARY, Job, Verdict
 from rig.simulation.shape import Shape
@@ -86,7 +89,8 @@ STORIES: dict[str, Callable[[Site], None]] = {story.__name__.replace("_", "-"): 
     stories.restore, stories.restore_plan, stories.lost_disk, stories.lost_majority, stories.grow,
     slips.slip_replace, slips.slip_volumes, slips.slip_plan, slips.slip_quorum_loss, slips.slip_lost_set,
     clones.clone_single, clones.clone_member, clones.clone_cluster, shared_backups.clone_backups,
-    shared_backups.clone_image, shared_backups.clone_rollback, shared_backups.clone_restores)}
+    shared_backups.clone_image, shared_backups.clone_rollback, shared_backups.clone_restores,
+    unrecorded_backups.clone_unrecorded, unrecorded_backups.clone_upgrade)}
 KINDS = [*STORIES, *BALLAST_MIB]
 NEED_NO_SPACE = ("lost-", "slip-", "clone-")
 
@@ -117,8 +121,10 @@ def run(job: Job) -> Verdict:
     shape = Shape(nodes=nodes, partitions=chance.choice((2, 4, 4)) if has_ballast else 2, segment_kib=128)
     flags = [*shape.flags(), "--move-after-s", chance.choice(("300", "300", "5")), *(job.flags or "").split()]
     print(f"seed {job.seed}: {story}, {disks}, {nodes} nodes, {' '.join(flags)}")
-    lab = SimulatedLab(BINARY, ["--limits", "off", "--disk-reserve-mib", str(RESERVE_MIB), "--checkpoint-interval-ms",
-                                "400", *flags], None, False, job.seed)
+    if story == "clone-upgrade":
+        os.symlink(str(job.old_binary), OLD_BINARY)
+    flags = ["--limits", "off", "--disk-reserve-mib", str(RESERVE_MIB), "--checkpoint-interval-ms", "400", *flags]
+    lab = SimulatedLab(OLD_BINARY if story == "clone-upgrade" else BINARY, flags, None, False, job.seed)
     site, problems = Site(lab, chance, nodes, shape.partitions, disks), []
     site.figures[story] += 1
     try:
