@@ -208,6 +208,7 @@ export class Belfry {
     });
     const recent = new Set(); // a mention in a followed channel comes twice
     for await (const { event, data } of this.events(options)) {
+      if (event === "stream.gap") console.error("belfry: messages may be missing: the cursor's events are gone");
       if (!MESSAGE_EVENTS.includes(event) || data.author_id === me.id || data.automatic) continue;
       const key = `${data.channel} ${data.id}`;
       if (recent.has(key)) continue;

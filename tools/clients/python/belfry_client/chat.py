@@ -1,6 +1,7 @@
 """Selects the messages that a bot should see, and makes its replies idempotent."""
 import contextlib
 import itertools
+import logging
 from collections import OrderedDict
 from collections.abc import Iterator
 from typing import Any
@@ -9,6 +10,8 @@ from belfry_client.api import ChannelMessage
 from belfry_client.stream import Event
 
 MESSAGE_EVENTS, RECENT_MESSAGES = ("message.created", "message.direct", "message.mentioned"), 10_000
+
+log = logging.getLogger("belfry_client")
 
 
 def fingerprint(text: str) -> str:
@@ -56,6 +59,8 @@ class MessageFilter:
 
     def admits(self, event: Event) -> bool:
         message = event.data
+        if event.event == "stream.gap":
+            log.warning("belfry: messages may be missing: the cursor's events are gone")
         if event.event not in MESSAGE_EVENTS or message.get("author_id") == self._own_id or message.get("automatic"):
             return False
         if (key := (message["channel"], message["id"])) in self._recent:
