@@ -1,13 +1,15 @@
 /* Redrives the dead letters of one tenant.
  *
  * No index has them by tenant. So the procedure reads the dead letters of the tenant's partition page by page, as their
- * list does, and names the tenant's in commands. The cursor only advances, so a job that dies again meanwhile is not
+ * list does, and names the tenant's in commands. After another tenant's it skips to this tenant's next message, so a
+ * small tenant does not pay for a large one. The cursor only advances, so a job that dies again meanwhile is not
  * redriven twice. The response's `left` counts only this tenant's, so that a caller can repeat until it is 0. */
 #include "actors/queue/procedures/tenant_redrive.h"
 
 #include <sys/param.h>
 
 #include "actors/queue/inspection/inspect.h"
+#include "actors/queue/tenants/subqueue.h"
 
 enum { STEP_BEGIN, STEP_READ, STEP_SCAN, STEP_SEND, STEP_SENT };
 #define SCAN_END UINT64_MAX /* in client.at */
@@ -34,6 +36,22 @@ static enum err read_shard(struct procedure *p)
     return OK;
 }
 
+/* Undeliverable dead letters outlast their messages, so the index lacks them. Remote rows come as a page of dead
+ * letters, and each skip would cost a round trip. */
+static enum err skip_others(struct client *st, const struct message_reader *reader)
+{
+    struct queue queue = {.rows = reader->rows, .tid = reader->tid};
+    if ((st->at & DEAD_CURSOR_RETURNED) != 0 || rows_are_remote(reader->rows)) {
+        return OK;
+    }
+    enum err err = subqueues_skip_others(&queue, st->tenant, false, &st->at);
+    if (err == ERR_NOT_FOUND) {
+        st->at = DEAD_CURSOR_RETURNED;
+        return OK;
+    }
+    return err;
+}
+
 /* Counts the tenant's dead letters of one page in `left`, and appends the numbers of those that `max` admits. A number
  * serves as an id, since it is no other job's. */
 static enum err scan_page(struct procedure *p, uint64_t tid, uint32_t gid, struct buf *numbers)
@@ -57,6 +75,7 @@ static enum err scan_page(struct procedure *p, uint64_t tid, uint32_t gid, struc
         st->at = returned + number + 1;
         TRY(dead_letter_message(&reader, number, row, &message));
         if (inspect_omits(p, &message)) {
+            TRY(skip_others(st, &reader));
             continue;
         }
         st->tries += inspect_scan_cost(&message);
