@@ -196,10 +196,13 @@ enum err purge_reduce(struct command_context *ctx, const void *raw, struct reply
 
 /* ---- purges with a record ---- */
 
-const struct field purge_request_fields[] = {FIELD_INT(1, purge_request, id, 0, INT64_MAX, 0),
-                                             FIELD_BLOB(2, purge_request, key, DIGEST_BYTES),
-                                             FIELD_STRING(3, purge_request, group, 0, LIMIT_TOPIC_BYTES, 0),
-                                             FIELD_BLOB(4, purge_request, tenant, LIMIT_TENANT_BYTES), FIELDS_END};
+const struct field purge_request_fields[] = {
+    FIELD_INT(1, purge_request, id, 0, INT64_MAX, 0),
+    FIELD_BLOB(2, purge_request, key, DIGEST_BYTES),
+    FIELD_STRING(3, purge_request, group, 0, LIMIT_TOPIC_BYTES, 0),
+    FIELD_BLOB(4, purge_request, tenant, LIMIT_TENANT_BYTES),
+    {FIELD_AT(TYPE_INT, 5, purge_request, if_published, 0), .max = INT64_MAX, .since = KEEP_SINCE},
+    FIELDS_END};
 const struct field purge_progress_fields[] = {
     FIELD_INT(1, purge_progress, id, 0, INT64_MAX, 0), FIELD_INT(2, purge_progress, count, 0, INT64_MAX, 0),
     FIELD_BOOL(3, purge_progress, is_running, 0), FIELD_BOOL(4, purge_progress, is_repeat, 0), FIELDS_END};
@@ -288,6 +291,10 @@ static enum err begin_once(struct queue *queue, struct purge_request request, st
         TRY(err);
         PROGRESS_SET(out, is_repeat, true);
         return resume(queue, request.id, TAKE_OVER_MS, out);
+    }
+    if (FIELD_HAS(purge_request_fields, &request, struct purge_request, if_published) &&
+        (uint64_t)request.if_published != queue->state.published) {
+        return ERR_PRECONDITION_FAILED;
     }
     if (request.tenant.len > 0) {
         TRY(request_record_check_room(queue, ROW_PURGE));

@@ -25,9 +25,10 @@ enum err purge_reduce(struct command_context *ctx, const void *in, struct reply 
 struct purge_request {
     struct fieldset set;
     int64_t id;
-    struct bytes key;    /* the digest of an Idempotency-Key */
-    struct bytes group;  /* as in struct purge_in */
-    struct bytes tenant; /* only its messages. The command goes to its partition, and to no other */
+    struct bytes key;     /* the digest of an Idempotency-Key */
+    struct bytes group;   /* as in struct purge_in */
+    struct bytes tenant;  /* only its messages. The command goes to its partition, and to no other */
+    int64_t if_published; /* erase_condition.h */
 };
 /* Of one partition. */
 struct purge_progress {

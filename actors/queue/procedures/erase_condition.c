@@ -1,8 +1,10 @@
 /* Compares a topic's or a group's total with the one that a request names. */
 #include "actors/queue/procedures/erase_condition.h"
 
+#include "actors/features.h"
 #include "actors/hint.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/window.h"
 
 void erase_condition_read(struct procedure *p, enum erase_total total, int64_t value)
 {
@@ -53,4 +55,10 @@ enum err erase_condition_check(struct procedure *p)
     return reply_limit(p->reply, p->arena, ERR_PRECONDITION_FAILED, "The %s is %lld by now, not %lld: count again",
                        st->condition.total == ERASE_IF_DIED ? "group's `died`" : "topic's `published`", (long long)sum,
                        (long long)st->condition.value);
+}
+
+bool erase_condition_is_for_command(const struct procedure *p)
+{
+    const struct client *st = p->state;
+    return st->condition.total != ERASE_ALWAYS && st->handle.shards == 1 && CLUSTER_KNOWS(p->known, KEEP_SINCE);
 }

@@ -3,7 +3,8 @@
  * Whoever counts jobs and then erases them does not mean those that came in between. A count of unfinished jobs cannot
  * show them, since others finish meanwhile. So the request names a total that only grows, and is refused if that total
  * is another by now. It is read behind a barrier before the first command: a job that was acknowledged before the
- * request arrived is never erased uncounted. */
+ * request arrived is never erased uncounted. In a topic with one partition, the command of a purge or a seek
+ * compares the total again, so that also holds for a concurrent publish. */
 #ifndef BELFRY_ACTORS_QUEUE_ERASE_CONDITION_H
 #define BELFRY_ACTORS_QUEUE_ERASE_CONDITION_H
 
@@ -22,5 +23,7 @@ void erase_condition_read(struct procedure *p, enum erase_total total, int64_t v
                          ((const type *)(p)->in)->member)
 /* In a later step. For ERASE_IF_DIED the input begins like struct queue_group_in. Errors: ERR_PRECONDITION_FAILED. */
 enum err erase_condition_check(struct procedure *p) MUST_USE;
+/* Whether the command can and must carry the condition. */
+bool erase_condition_is_for_command(const struct procedure *p);
 
 #endif

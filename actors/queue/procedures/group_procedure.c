@@ -32,6 +32,9 @@ static enum err send_seek(struct procedure *p, bool is_refused)
     } else if (in->idempotency.use != PUBLISH_KEY_NONE) {
         SEEK_SET(key, digest_bytes(&in->idempotency.key));
     }
+    if (erase_condition_is_for_command(p)) {
+        SEEK_SET(if_published, in->if_published);
+    }
     if (is_refused) {
         SEEK_SET(is_refused, true);
     }

@@ -60,6 +60,9 @@ static enum err begin(struct procedure *p)
     const struct purge_in *in = p->in;
     struct purge_state *st = p->state;
     TRY(erase_condition_check(p));
+    if (erase_condition_is_for_command(p)) {
+        REQUEST_SET(if_published, in->if_published);
+    }
     if (in->tenant.len > 0) {
         return begin_for_tenant(p);
     }

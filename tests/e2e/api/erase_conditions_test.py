@@ -1,4 +1,6 @@
 """A request that erases many jobs can name the total that its sender has seen, and then spares later jobs."""
+from concurrent import futures
+
 import pytest
 from harness.client import expect
 from shared_fixtures import node_fixture
@@ -41,6 +43,20 @@ def test_a_later_death_refuses_the_deletion_of_dead_letters(owner, partitions):
     topic.publish("alive")
     assert expect(owner.request("DELETE", topic.path + "/groups/g/dead-letters?if_died=3"), 200)["count"] == 3
     expect(owner.request("DELETE", topic.path + "/groups/other/dead-letters?if_died=3"), 404)
+
+
+@pytest.mark.parametrize(("rest", "body"), [
+    ("/purge", None), ("/purge-tenant", {"tenant": "acme"}), ("/groups/g/seek", {"to": "end"})])
+def test_a_concurrent_publish_is_never_erased(node, owner, rest, body):
+    topic, producer = Topic(owner), node.client(owner.token)
+    expect(owner.put(topic.path + "/groups/g", {}), 201)
+    with futures.ThreadPoolExecutor(1) as pool:
+        for seen in range(60):
+            publish = pool.submit(topic.publish, "later", by=producer, tenant="acme")
+            assert owner.post(f"{topic.path}{rest}?if_published={seen}", body).status in (200, 204, 412)
+            publish.result()
+            assert topic.get("/groups/g")["depth"] == 1
+            topic.finish(1)
 
 
 def test_the_condition_tells_strangers_nothing(node, owner):
