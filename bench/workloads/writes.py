@@ -4,16 +4,22 @@ A write creates a reminder, a key or a row with 200 random bytes. 64 clients are
 hints, each account's writes go to the node that belfry names, and all of etcd's to its leader. PostgreSQL's clients
 always use its primary."""
 import concurrent.futures
+import contextlib
 import functools
 import os
+import random
 import signal
+import threading
 import time
+from collections.abc import Iterator
 
 from core import loads, tails
+from core.belfry import Belfry
 from core.flags import AddFlag, natural
 from core.requests import VALUE_BYTES
 from core.servers import Store, Usage, check_stored
 from core.trial import Figures, Order, Row, Trial
+from harness.eviction import evict_pages
 from peers.etcd import Etcd, QuickEtcd
 from peers.postgresql import Postgresql
 from peers.valkey import Valkey
@@ -29,6 +35,8 @@ WRITERS, RETRY_MS, FAULT_AT_S, WRITING_S = 16, 100, 0.5, 1.5
 
 def add_flags(add: AddFlag) -> None:
     add("--kills", type=natural, default=1, metavar="N", help="in each round (%(default)s)")
+    add("--evict-pages", type=natural, default=0, metavar="N",
+        help="random pages of each belfry node's state, each second in `dated_latency`; needs root (%(default)s)")
 
 
 def generate(trial: Trial, store: Store, routes: loads.Routes, seconds: int, clients: int = loads.CONNECTIONS,
@@ -127,13 +135,32 @@ def aging_seconds(trial: Trial) -> int:
     return max(round(AGE_MARGIN * int(trial.options.age_seconds)), 1)
 
 
+@contextlib.contextmanager
+def evicting(store: Store, pages: int) -> Iterator[None]:
+    """The other systems have caches of their own, and are left alone."""
+    is_done, rng = threading.Event(), random.Random()
+
+    def evict() -> None:
+        while pages and isinstance(store, Belfry) and not is_done.wait(1):
+            for i, pid in enumerate(store.main_pids()):
+                evict_pages(pid, store.state_file(i), pages, rng)
+    with concurrent.futures.ThreadPoolExecutor(1) as threads:
+        running = threads.submit(evict)
+        try:
+            yield
+        finally:
+            is_done.set()
+    running.result()
+
+
 def dated_latency(trial: Trial) -> Figures:
     """On a store that has had the load of `write_keyed`, for long enough that belfry flushes each partition twice."""
     store = trial.kept(Store)
     routes = dated_routes(trial, store)
-    load_with_checkpoint(trial, store, routes, aging_seconds(trial) + min(KEYED_S, trial.seconds))
-    store.drain()
-    return latency(trial, "dated write", store, routes, DATED_RATE)
+    with evicting(store, trial.options.evict_pages):
+        load_with_checkpoint(trial, store, routes, aging_seconds(trial) + min(KEYED_S, trial.seconds))
+        store.drain()
+        yield from latency(trial, "dated write", store, routes, DATED_RATE)
 
 
 def write_keyed(trial: Trial) -> Figures:
