@@ -97,12 +97,46 @@ static void test_it_is_warm_only_while_commands_read_nothing(void **state)
     assert_false(batch_size_is_warm(&size, now_ms));
     (void)run(COMMAND_MS, true, 0);
     assert_true(batch_size_is_warm(&size, now_ms));
-    batch_size_note_pages(&size, 1, now_ms);
+    batch_size_note_pages(&size, COMMAND_PAGES, now_ms);
     (void)run(900, true, 0);
     assert_false(batch_size_is_warm(&size, now_ms));
     (void)run(200, true, 0);
     assert_true(batch_size_is_warm(&size, now_ms));
     assert_false(batch_size_is_warm(&size, now_ms + 1000));
+}
+
+static void test_one_page_is_cold_for_a_sixteenth_of_the_time(void **state)
+{
+    (void)state;
+    unsigned cold_commands = 0;
+    for (int second = 0; second < 10; second++) {
+        batch_size_note_pages(&size, 1, now_ms);
+        for (int i = 0; i < 1000 / COMMAND_MS; i++) {
+            cold_commands += batch_size_is_cold(&size, now_ms);
+            (void)run(COMMAND_MS, true, 0);
+        }
+    }
+    assert_in_range(cold_commands, 10, 1000 / COMMAND_PAGES + 10);
+}
+
+/* All in the same millisecond. */
+static unsigned size_after_commands(unsigned commands, unsigned pages_each)
+{
+    for (unsigned i = 0; i < commands; i++) {
+        (void)batch_size_next(&size, now_ms);
+        batch_size_note_pages(&size, pages_each, now_ms);
+        batch_size_note_end(&size, true, now_ms);
+    }
+    return batch_size_next(&size, now_ms);
+}
+
+static void test_commands_that_read_little_grow_by_their_number(void **state)
+{
+    assert_int_equal(size_after_commands(STEADY_COMMANDS - 1, 1), BASE);
+    assert_int_equal(size_after_commands(1, 1), 2 * BASE);
+    assert_int_equal(size_after_commands(9 * STEADY_COMMANDS, 1), BATCH_ITEMS_MAX);
+    (void)reset(state);
+    assert_int_equal(size_after_commands(9 * STEADY_COMMANDS, COMMAND_PAGES / 2), BASE);
 }
 
 int main(void)
@@ -111,6 +145,8 @@ int main(void)
         cmocka_unit_test_setup(test_a_backlog_in_memory_gets_the_full_size, reset),
         cmocka_unit_test_setup(test_a_cold_backlog_stays_within_its_pages, reset),
         cmocka_unit_test_setup(test_it_is_warm_only_while_commands_read_nothing, reset),
+        cmocka_unit_test_setup(test_one_page_is_cold_for_a_sixteenth_of_the_time, reset),
+        cmocka_unit_test_setup(test_commands_that_read_little_grow_by_their_number, reset),
         cmocka_unit_test_setup(test_a_new_burst_begins_small, reset),
         cmocka_unit_test_setup(test_work_that_has_caught_up_returns_to_the_base, reset),
         cmocka_unit_test_setup(test_one_costly_command_takes_the_growth_back, reset),

@@ -23,6 +23,8 @@ enum {
     HOLD_MS = 2000  /* for another node */
 };
 
+_Static_assert((int)STEADY_COMMANDS > (int)BUDGET_COMMANDS, "a size must not grow before cold replicas have reported");
+
 struct op_queue {
     struct list waiting;
 };
