@@ -10,12 +10,20 @@
 enum { UPPER_AT = 14, NODE_INDEX_BYTES = 2 };    /* struct MDB_page */
 enum { FILL_BYTES_MIN = (PAGE - HEAD) / 4 };     /* below it, LMDB takes rows from a sibling, or merges with it */
 enum { LEFT = DEPTH_MAX, RIGHT, VALUE, LEVELS }; /* after the tree's own */
+enum { FEW_ROWS_SHARE = 16 };                    /* one in so many */
+
+/* In flush_pages.unreached, each is followed by its key. */
+struct unreached_row {
+    uint16_t key_len;
+    bool is_erased;
+};
 
 /* The rows come in key order, so a page is needed several times in a row, or never again. */
 struct flush_walk {
     struct mapped_file file;
     struct state_tree tree;
-    struct buf *missing;
+    struct buf *missing, *unreached;
+    size_t rows, unreached_rows;
     struct {
         uint64_t number;
         bool is_in_memory;
@@ -55,15 +63,15 @@ static bool erase_node(struct flush_walk *walk, const uint8_t *leaf, unsigned i)
 }
 
 /* `left` and `right`: its siblings below the same parent, or NO_PAGE. */
-static void visit_leaf(struct flush_walk *walk, const uint8_t *leaf, uint64_t left, uint64_t right,
-                       struct overlay_row row)
+static void visit_leaf(struct flush_walk *walk, const uint8_t *leaf, uint64_t left, uint64_t right, struct bytes key,
+                       bool is_erased)
 {
-    const unsigned i = search(leaf, 0, row.key, false);
-    if (i == key_count(leaf) || !bytes_eq(key_at(leaf, i), row.key)) {
+    const unsigned i = search(leaf, 0, key, false);
+    if (i == key_count(leaf) || !bytes_eq(key_at(leaf, i), key)) {
         return;
     }
     (void)need(walk, VALUE, value_pages(leaf, i).first); /* it says how many pages the old value frees */
-    if (row.value.len > 0) {
+    if (!is_erased) {
         return;
     }
     const bool is_underfull = erase_node(walk, leaf, i);
@@ -75,39 +83,75 @@ static void visit_leaf(struct flush_walk *walk, const uint8_t *leaf, uint64_t le
     }
 }
 
-static enum err visit_row(void *ctx, struct overlay_row row)
+static void note_unreached(struct flush_walk *walk, struct bytes key, bool is_erased)
 {
-    struct flush_walk *walk = ctx;
+    const struct unreached_row row = {(uint16_t)key.len, is_erased};
+    buf_add(walk->unreached, &row, sizeof row);
+    buf_add(walk->unreached, key.ptr, key.len);
+    walk->unreached_rows++;
+}
+
+static void visit_key(struct flush_walk *walk, struct bytes key, bool is_erased)
+{
     uint64_t number = walk->tree.root, left = NO_PAGE, right = NO_PAGE;
     for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
         const uint8_t *page = need(walk, depth, number);
-        if (page == NULL || key_count(page) == 0) {
+        if (page == NULL) {
+            note_unreached(walk, key, is_erased);
+            break;
+        }
+        if (key_count(page) == 0) {
             break;
         }
         if (!is_branch(page)) {
-            visit_leaf(walk, page, left, right, row);
+            visit_leaf(walk, page, left, right, key, is_erased);
             break;
         }
-        const unsigned i = search(page, 1, row.key, true) - 1;
+        const unsigned i = search(page, 1, key, true) - 1;
         number = child_at(page, i);
         left = i > 0 ? child_at(page, i - 1) : NO_PAGE;
         right = i + 1 < key_count(page) ? child_at(page, i + 1) : NO_PAGE;
     }
+}
+
+static enum err visit_row(void *ctx, struct overlay_row row)
+{
+    struct flush_walk *walk = ctx;
+    walk->rows++;
+    visit_key(walk, row.key, row.value.len == 0);
     return OK;
 }
 
-static void find_missing(struct flush_pages *pages, const struct state *state, const uint16_t *partitions, size_t len)
+static void visit_unreached(struct flush_walk *walk, struct bytes rows)
 {
-    struct flush_walk walk = {state_map_file(state), state_map_tree(state, state_last_txn(state)), &pages->missing};
-    pages->missing.len = pages->requested = pages->loaded = 0;
-    for (size_t i = 0; i < len; i++) {
-        CHECK(overlay_each(state_overlay_of(&state->writer.views[partitions[i]]), visit_row, &walk) == OK);
+    struct unreached_row row;
+    for (size_t at = 0; at < rows.len; at += sizeof row + row.key_len) {
+        memcpy(&row, rows.ptr + at, sizeof row);
+        visit_key(walk, bytes_of(rows.ptr + at + sizeof row, row.key_len), row.is_erased);
     }
 }
 
 static size_t missing_len(const struct flush_pages *pages)
 {
     return pages->missing.len / sizeof(struct page_run);
+}
+
+static void find_missing(struct flush_pages *pages, const struct state *state, const uint16_t *partitions, size_t len)
+{
+    struct buf earlier = pages->unreached;
+    struct flush_walk walk = {state_map_file(state), state_map_tree(state, state_last_txn(state)), &pages->missing,
+                              &pages->unreached};
+    pages->unreached = (struct buf){0};
+    pages->missing.len = pages->requested = pages->loaded = 0;
+    if (pages->has_missed_few) {
+        visit_unreached(&walk, buf_bytes(&earlier));
+    } else {
+        for (size_t i = 0; i < len; i++) {
+            CHECK(overlay_each(state_overlay_of(&state->writer.views[partitions[i]]), visit_row, &walk) == OK);
+        }
+        pages->has_missed_few = MAX(walk.unreached_rows, missing_len(pages)) * FEW_ROWS_SHARE < walk.rows;
+    }
+    buf_free(&earlier);
 }
 
 /* Waits for the oldest request, and passes over those that have arrived with it. */
@@ -149,5 +193,6 @@ bool flush_pages_step(struct flush_pages *pages, const struct state *state, cons
 void flush_pages_reset(struct flush_pages *pages)
 {
     buf_free(&pages->missing);
+    buf_free(&pages->unreached);
     *pages = (struct flush_pages){.total = pages->total};
 }

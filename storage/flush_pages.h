@@ -4,6 +4,8 @@
  * them again one at a time, while no entry is applied. So the state writer first follows each row of the overlays down
  * the tree, as far as the pages are in memory, and requests those that are not. It does so in steps, and applies
  * entries between them. A loaded page may lead to further ones, so there are up to FLUSH_PAGES_ROUNDS such walks.
+ * Entries wait for each walk. So if one has stopped short of only a few rows, the next follows only those. If it has
+ * missed many, memory is short, and the next follows all rows again, because their pages may have gone meanwhile.
  *
  * This only fills the page cache. LMDB still does every read, so no result depends on it. For the state writer. */
 #ifndef BELFRY_STORAGE_FLUSH_PAGES_H
@@ -18,6 +20,8 @@ enum { FLUSH_PAGES_ROUNDS = 4 };
 struct flush_pages {
     struct buf missing;       /* of struct page_run, from the last walk: at most three for each row */
     size_t requested, loaded; /* of these */
+    struct buf unreached;     /* the rows that it did not reach: copies of their keys, since the overlays change */
+    bool has_missed_few;      /* the last walk over all rows */
     unsigned rounds;
     uint64_t total; /* pages that were requested for all flushes */
 };

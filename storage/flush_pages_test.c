@@ -10,6 +10,7 @@
 #include "storage/flush_policy.h"
 #include "storage/read_ahead.h"
 #include "storage/state_writer.h"
+#include "storage/thread_usage.h"
 #include "tests/support/evicted_pages.h"
 #include "tests/support/test.h"
 
@@ -18,7 +19,7 @@ enum { ENTRIES_MAX = 512, SLOW_ENTRY_MS = 400, READ_MS = 10 };
 enum { SMALL = 1, SMALL_ROWS = 20000, SMALL_BYTES = 300, LARGE = 2, LARGE_ROWS = 100, LARGE_BYTES = 9000 };
 
 static struct {
-    char dir[64];
+    char dir[64], state_dir[80];
     struct state *state;
     struct state_writer *writer;
     atomic_int log_err;
@@ -27,6 +28,10 @@ static struct {
     struct apply_entry entries[ENTRIES_MAX];
     struct apply_batch batches[ENTRIES_MAX];
     bool is_saturated; /* entries and reads take time, and another entry always waits */
+    int64_t entry_ms, entry_sleep_ms, entry_preempted_ms; /* then; the first includes the others */
+    bool begins_busy; /* no period is quiet, so only the bound on a replay's time makes the flush due */
+    struct thread_usage usage;
+    uint64_t evicted_stride; /* one page in so many is evicted; 0: all */
     sem_t flushed;
     enum err load_err;
     bool is_requested[EVICTED_PAGES_MAX];
@@ -35,7 +40,7 @@ static struct {
 } fixture;
 
 static struct flush_counts {
-    size_t faults, requests, waits, in_flight_max;
+    size_t faults, probes, requests, waits, in_flight_max;
     size_t waits_beside_8, waits_in_same_step, waits_before_entry;
     size_t entries, waits_between_entries_max;
 } counts;
@@ -45,10 +50,17 @@ static void submit(size_t i);
 __typeof__(page_cache_has) fake_has __asm__("__wrap_page_cache_has");
 __typeof__(page_cache_advise) fake_advise __asm__("__wrap_page_cache_advise");
 __typeof__(page_cache_load) fake_load __asm__("__wrap_page_cache_load");
+__typeof__(thread_usage_now) fake_usage __asm__("__wrap_thread_usage_now");
+
+struct thread_usage fake_usage(void)
+{
+    return fixture.usage;
+}
 
 bool fake_has(const struct mapped_file *file, struct page_run run)
 {
     (void)file;
+    counts.probes++;
     return evicted_none_of(run);
 }
 
@@ -72,7 +84,7 @@ enum err fake_load(const struct mapped_file *file, const struct page_run *runs, 
     counts.waits_beside_8 += fixture.in_flight >= 8;
     counts.waits_in_same_step += step == fixture.step;
     fixture.step = step;
-    if (counts.waits++ == 0) {
+    if (counts.waits++ == 0 && !fixture.begins_busy) {
         submit(1);
     }
     fixture.now_ns += fixture.is_saturated ? READ_MS * MS_NS : 0;
@@ -101,18 +113,36 @@ static enum err apply(void *ctx, struct state *state, uint16_t group, struct app
     counts.waits_before_entry = counts.waits;
     if (fixture.is_saturated && counts.faults == SIZE_MAX && entry->index < ENTRIES_MAX) {
         counts.entries++;
-        fixture.now_ns += (int64_t)SLOW_ENTRY_MS * MS_NS;
+        fixture.now_ns += fixture.entry_ms * MS_NS;
+        fixture.usage.cpu_ns += (fixture.entry_ms - fixture.entry_sleep_ms - fixture.entry_preempted_ms) * MS_NS;
+        fixture.usage.sleeps += fixture.entry_sleep_ms;
+        fixture.usage.preemptions += fixture.entry_preempted_ms;
         submit(entry->index);
     }
     return OK;
+}
+
+static void evict(void)
+{
+    if (fixture.evicted_stride == 0) {
+        evicted_evict_all(fixture.state);
+        return;
+    }
+    const uint64_t pages = state_file_bytes(fixture.state) / PAGE_RUN_BYTES;
+    for (uint64_t page = fixture.evicted_stride; page < pages; page += fixture.evicted_stride) {
+        evicted_evict((struct page_run){page, 1});
+    }
 }
 
 /* The kernel evicts what the reducer has read, and then the period ends. */
 static void on_outcomes(struct apply_batch *batch)
 {
     if (batch == &fixture.batches[0]) {
-        evicted_evict_all(fixture.state);
-        fixture.now_ns += SECOND_NS;
+        evict();
+        fixture.now_ns += fixture.begins_busy ? 0 : SECOND_NS;
+    }
+    if (batch == &fixture.batches[0] && fixture.begins_busy) {
+        submit(1);
     }
 }
 
@@ -210,8 +240,8 @@ static int set_up(void **unused)
     fixture.now_ns = SECOND_NS;
     (void)snprintf(fixture.dir, sizeof fixture.dir, "/tmp/belfry-flush-XXXXXX");
     assert_non_null(mkdtemp(fixture.dir));
-    const struct state_options options = {
-        .dir = fixture.dir, .partitions = PARTITIONS, .map_bytes = (uint64_t)EVICTED_PAGES_MAX * PAGE_RUN_BYTES};
+    (void)snprintf(fixture.state_dir, sizeof fixture.state_dir, "%s/state", fixture.dir);
+    const struct state_options options = {.dir = fixture.state_dir, .partitions = PARTITIONS, .map_bytes = 1ULL << 30};
     assert_int_equal(state_open(&options, &fixture.state), OK);
     assert_int_equal(state_begin(fixture.state), OK);
     for (uint64_t i = 0; i < SMALL_ROWS; i++) {
@@ -228,9 +258,11 @@ static int set_up(void **unused)
                                                                      .apply = apply,
                                                                      .shown = shown,
                                                                      .partitions = PARTITIONS,
+                                                                     .checkpoint_ms = 2000,
                                                                      .budget_bytes = 64 << 20,
                                                                      .data = fixture.dir,
                                                                      .log_err = &fixture.log_err});
+    state_writer_set_room(fixture.writer, UINT64_MAX);
     return 0;
 }
 
@@ -238,6 +270,7 @@ static int tear_down(void **unused)
 {
     (void)unused;
     state_close(fixture.state);
+    assert_int_equal(disk_remove_dir(fixture.dir, "state"), OK);
     assert_int_equal(disk_remove_dir("/tmp", fixture.dir + strlen("/tmp/")), OK);
     return 0;
 }
@@ -269,10 +302,51 @@ static void test_entries_that_never_pause_put_a_flush_off_only_for_a_while(void 
     enum { BEHIND_MS = 2 * FLUSH_REPLAY_MS * FLUSH_REPLAY_COLD_FACTOR, READS_MS = (CHANGES + OTHER_PAGES) * READ_MS };
     (void)unused;
     fixture.is_saturated = true;
+    fixture.entry_ms = fixture.entry_sleep_ms = SLOW_ENTRY_MS;
     flush(replace_scattered);
     assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
-    assert_in_range(counts.entries, BEHIND_MS / SLOW_ENTRY_MS, (BEHIND_MS + READS_MS) / SLOW_ENTRY_MS);
+    /* The first entry counts in full, since no wait has excused it yet. */
+    assert_in_range(counts.entries + FLUSH_REPLAY_COLD_FACTOR - 1, BEHIND_MS / SLOW_ENTRY_MS,
+                    (BEHIND_MS + READS_MS) / SLOW_ENTRY_MS);
     assert_in_range(counts.waits_between_entries_max, 1, SLOW_ENTRY_MS / READ_MS);
+}
+
+enum { FEW_STRIDE = 101, BUSY_ENTRY_MS = 20, WARM_ENTRIES = FLUSH_REPLAY_MS / BUSY_ENTRY_MS };
+
+/* Returns how many entries one flush stores: a write waits for all their pages. */
+static size_t entries_in_flush(int64_t sleep_ms, int64_t preempted_ms)
+{
+    assert_int_equal(tear_down(NULL), 0);
+    assert_int_equal(set_up(NULL), 0);
+    fixture.evicted_stride = FEW_STRIDE;
+    fixture.is_saturated = fixture.begins_busy = true;
+    fixture.entry_ms = BUSY_ENTRY_MS;
+    fixture.entry_sleep_ms = sleep_ms;
+    fixture.entry_preempted_ms = preempted_ms;
+    flush(replace_scattered);
+    return counts.entries;
+}
+
+static void test_a_flush_grows_with_the_waits_for_the_disk_and_has_no_step(void **unused)
+{
+    enum { LOADS = 6, COLD_ENTRIES = WARM_ENTRIES * FLUSH_REPLAY_COLD_FACTOR }; /* an entry follows each load */
+    (void)unused;
+    state_writer_free(fixture.writer);
+    assert_in_range(entries_in_flush(0, 0), WARM_ENTRIES, WARM_ENTRIES + LOADS);
+    assert_in_range(entries_in_flush(1, 0), WARM_ENTRIES, WARM_ENTRIES * 10 / 9 + LOADS);
+    assert_in_range(entries_in_flush(1, 15), WARM_ENTRIES, WARM_ENTRIES * 10 / 9 + LOADS);
+    assert_in_range(entries_in_flush(5, 0), 2 * WARM_ENTRIES - 1, 2 * WARM_ENTRIES + LOADS);
+    assert_in_range(entries_in_flush(10, 0), COLD_ENTRIES - FLUSH_REPLAY_COLD_FACTOR, COLD_ENTRIES + LOADS);
+}
+
+static void test_a_few_evicted_pages_cost_one_walk(void **unused)
+{
+    (void)unused;
+    fixture.evicted_stride = FEW_STRIDE;
+    flush(replace_scattered);
+    assert_in_range(counts.requests, 1, CHANGES / 20);
+    assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
+    assert_in_range(counts.probes, CHANGES, CHANGES + OTHER_PAGES);
 }
 
 static void test_leaves_that_stay_full_enough_need_no_sibling(void **unused)
@@ -348,6 +422,8 @@ int main(void)
     const struct CMUnitTest tests[] = {FLUSH_TEST(test_a_flush_has_eight_or_more_reads_in_flight),
                                        FLUSH_TEST(test_each_read_is_a_step_and_entries_come_between),
                                        FLUSH_TEST(test_entries_that_never_pause_put_a_flush_off_only_for_a_while),
+                                       FLUSH_TEST(test_a_flush_grows_with_the_waits_for_the_disk_and_has_no_step),
+                                       FLUSH_TEST(test_a_few_evicted_pages_cost_one_walk),
                                        FLUSH_TEST(test_leaves_that_stay_full_enough_need_no_sibling),
                                        FLUSH_TEST(test_emptied_leaves_find_their_siblings),
                                        FLUSH_TEST(test_a_large_value_needs_only_its_first_page),

@@ -67,6 +67,7 @@ void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, str
     policy->large_bytes += usage.large_bytes - unflushed->usage.large_bytes;
     policy->log_bytes += ENTRY_OVERHEAD_BYTES + payload_bytes;
     policy->period_entries++;
+    policy->is_using_pause = false;
     unflushed->usage = usage;
     if (usage.bytes >= partition_bytes_max(policy) || usage.erased >= FLUSH_ERASED_ROWS) {
         make_due_before_turn(policy, unflushed);
@@ -75,8 +76,16 @@ void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, str
 
 void flush_policy_add_time(struct flush_policy *policy, unsigned partition, int64_t apply_ns)
 {
-    policy->partitions[partition].apply_ns += apply_ns;
-    policy->apply_ns += apply_ns;
+    const int64_t excused_ns = MIN(policy->excused_ns, apply_ns - apply_ns / FLUSH_REPLAY_COLD_FACTOR);
+    policy->excused_ns -= excused_ns;
+    policy->partitions[partition].apply_ns += apply_ns - excused_ns;
+    policy->apply_ns += apply_ns - excused_ns;
+}
+
+void flush_policy_add_wait(struct flush_policy *policy, int64_t wait_ns)
+{
+    policy->excused_ns =
+        MIN(policy->excused_ns + FLUSH_EXCUSED_PER_WAIT * wait_ns, (int64_t)FLUSH_REPLAY_MS * NS_PER_MS);
 }
 
 void flush_policy_flushed(struct flush_policy *policy, unsigned partition)
@@ -136,6 +145,23 @@ void flush_policy_want_all(struct flush_policy *policy)
         policy->partitions[p].skips_turn = false; /* the next overlays begin together */
         make_due(policy, &policy->partitions[p]);
     }
+}
+
+bool flush_policy_can_use_pause(const struct flush_policy *policy)
+{
+    return policy->due == 0 && policy->bytes > 0 && (policy->is_using_pause || policy->bytes >= FLUSH_PAUSE_BYTES);
+}
+
+void flush_policy_use_pause(struct flush_policy *policy)
+{
+    struct unflushed *largest = &policy->partitions[0];
+    for (unsigned p = 1; p < policy->len; p++) {
+        if (policy->partitions[p].usage.bytes > largest->usage.bytes) {
+            largest = &policy->partitions[p];
+        }
+    }
+    policy->is_using_pause = true;
+    make_due_before_turn(policy, largest);
 }
 
 /* The system partition never waits: a start reads its keys, members and dates before any replay. */

@@ -17,10 +17,16 @@ enum {
     FLUSH_AGE_MS = 30000,
     FLUSH_AGE_CHECKPOINTS = 15, /* an operator who shortens their interval wants a shorter replay and log */
     FLUSH_REPLAY_MS = 1500,     /* the time that applying all unflushed entries has taken */
-    /* So much longer while the state is partly on disk. That time is then mostly spent waiting for the disk, and early
-     * flushes would make it wait longer, since they write the same pages again and again. */
+    /* That bound stretches with the waits for the disk, because early flushes would make them longer: they write the
+     * same pages again and again. Each wait excuses twice its time, up to this factor. It must not stretch for a few
+     * cold pages, since larger overlays make every write wait for longer flushes. */
     FLUSH_REPLAY_COLD_FACTOR = 4,
-    FLUSH_QUIET_ENTRIES = 16 /* after a period with no more, everything is flushed */
+    FLUSH_EXCUSED_PER_WAIT = 2,
+    /* A burst leaves large overlays. The flush of everything after a quiet period would stall the writes that resume
+     * just then. So a pause of this length begins to flush them, one at a time, and the next entry ends that. */
+    FLUSH_PAUSE_MS = 100,
+    FLUSH_PAUSE_BYTES = 8 << 20, /* in all overlays; less is flushed quickly, and should collect more changes */
+    FLUSH_QUIET_ENTRIES = 16     /* after a period with no more, everything is flushed */
 };
 
 struct unflushed {
@@ -42,8 +48,10 @@ struct flush_policy {
     size_t memory_bytes; /* the budget, if the disk had room */
     int64_t age_ms;      /* at which an overlay is due; the owner may lower it */
     bool lacks_room;
+    bool is_using_pause;
     size_t bytes, large_bytes; /* sums over the partitions, as is apply_ns */
     int64_t apply_ns;
+    int64_t excused_ns; /* of the time that is added next; at most FLUSH_REPLAY_MS */
     uint64_t log_bytes; /* of all entries so far */
     size_t period_entries;
     bool was_busy;                 /* in the last period */
@@ -61,6 +69,8 @@ void flush_policy_limit(struct flush_policy *policy, uint64_t room_bytes, size_t
 void flush_policy_add_entry(struct flush_policy *policy, unsigned partition, struct overlay_usage usage,
                             size_t payload_bytes, int64_t now_ns);
 void flush_policy_add_time(struct flush_policy *policy, unsigned partition, int64_t apply_ns);
+/* Entries have waited for the disk for so long. */
+void flush_policy_add_wait(struct flush_policy *policy, int64_t wait_ns);
 void flush_policy_flushed(struct flush_policy *policy, unsigned partition);
 /* Its flush did not fit on the disk. It stays due, and until it is flushed only memory bounds the overlays. */
 void flush_policy_postpone(struct flush_policy *policy, unsigned partition);
@@ -72,7 +82,10 @@ void flush_policy_check_sums(struct flush_policy *policy);
 void flush_policy_end_period(struct flush_policy *policy, int64_t now_ns);
 void flush_policy_before_checkpoint(struct flush_policy *policy);
 void flush_policy_want_all(struct flush_policy *policy);
+/* No entry has come for FLUSH_PAUSE_MS. Call it only if flush_policy_can_use_pause. */
+void flush_policy_use_pause(struct flush_policy *policy);
 
+bool flush_policy_can_use_pause(const struct flush_policy *policy);
 /* Whether a replay would take twice as long as its bound allows. */
 bool flush_policy_is_behind(const struct flush_policy *policy);
 /* Whether memory is so far over a bound that the partition's next entry must wait for a flush. */

@@ -169,6 +169,39 @@ static void test_the_turn_adds_no_flush_to_a_partition_that_fills_sooner(void **
     flush_policy_close(&policy);
 }
 
+static void test_a_pause_flushes_a_burst_one_overlay_at_a_time_until_an_entry_comes(void **given)
+{
+    struct flush_policy *policy = *given;
+    add(policy, 3, (struct overlay_usage){.bytes = 2 * (size_t)MIB});
+    flush_policy_use_pause(policy);
+    assert_false(flush_policy_can_use_pause(policy));
+    assert_int_equal(flush_due(policy), 1 << 3);
+    while (policy->dirty > 2) {
+        assert_true(flush_policy_can_use_pause(policy));
+        flush_policy_use_pause(policy);
+        assert_int_equal(__builtin_popcount(flush_due(policy)), 1);
+    }
+    add(policy, 3, (struct overlay_usage){.bytes = MIB});
+    assert_false(flush_policy_can_use_pause(policy));
+    add(policy, 3, (struct overlay_usage){.bytes = FLUSH_PAUSE_BYTES - 2 * MIB});
+    assert_true(flush_policy_can_use_pause(policy));
+}
+
+static void test_only_waits_stretch_the_replay_and_only_so_far(void **given)
+{
+    struct flush_policy *policy = *given;
+    flush_policy_add_time(policy, 1, 100 * MS);
+    assert_int_equal(policy->apply_ns, 100 * MS);
+    flush_policy_add_wait(policy, MS);
+    flush_policy_add_time(policy, 1, 100 * MS);
+    assert_int_equal(policy->apply_ns, 198 * MS);
+    flush_policy_add_wait(policy, 3600000 * MS);
+    flush_policy_add_time(policy, 1, 100 * MS);
+    assert_int_equal(policy->apply_ns, 223 * MS);
+    flush_policy_add_time(policy, 1, 2 * MS * FLUSH_REPLAY_MS);
+    assert_int_equal(flush_due(policy), 1 << 1);
+}
+
 #define WHILE_BUSY(test) cmocka_unit_test_setup_teardown(test, open_busy, close_policy)
 
 int main(void)
@@ -177,6 +210,8 @@ int main(void)
         WHILE_BUSY(test_a_busy_period_flushes_the_system_partition_and_a_quiet_one_all),
         cmocka_unit_test(test_flushes_are_spread_out_and_neither_later_nor_more),
         cmocka_unit_test(test_the_turn_adds_no_flush_to_a_partition_that_fills_sooner),
+        WHILE_BUSY(test_a_pause_flushes_a_burst_one_overlay_at_a_time_until_an_entry_comes),
+        WHILE_BUSY(test_only_waits_stretch_the_replay_and_only_so_far),
         WHILE_BUSY(test_an_old_overlay_is_due),
         WHILE_BUSY(test_no_overlay_keeps_more_log_than_the_budget),
         WHILE_BUSY(test_each_bound_chooses_the_partition_that_has_most),

@@ -14,6 +14,7 @@
 #include "storage/read_ahead.h"
 #include "storage/state_overlays.h"
 #include "storage/state_space.h"
+#include "storage/thread_usage.h"
 
 enum { RETRY_MS = 100, RELEASE_BYTES = 1 << 20 };
 enum { BRAKE_PRELOADS_MS = 250, BRAKE_FLUSHES_MS = 2000, FLUSH_READS = 16, FLUSH_READS_BRAKED = 4 /* in flight */ };
@@ -43,6 +44,7 @@ struct state_writer {
     struct flush_policy policy;
     uint64_t quota_room;
     int64_t period_ends_ns; /* 0: no period runs */
+    int64_t applied_ns;     /* when the last entry was applied */
     bool has_committed;     /* since options.shown was last called */
     bool is_backing_off;    /* a flush did not fit in this period */
     uint16_t *flushing;     /* the partitions of the flush under way */
@@ -505,8 +507,7 @@ static enum err apply_batch(struct state_writer *writer, struct apply_batch *bat
     }
     int64_t start_ns = *now_ns;
     *now_ns = clock_boot_ns(writer->options.clock);
-    const int64_t share = read_ahead_is_resident(writer->options.state) ? 1 : FLUSH_REPLAY_COLD_FACTOR;
-    flush_policy_add_time(&writer->policy, batch->group, (*now_ns - start_ns) / share);
+    flush_policy_add_time(&writer->policy, batch->group, *now_ns - start_ns);
     writer->shown_entries += batch->len;
     atomic_fetch_add_explicit(&writer->stats.entries, batch->len, memory_order_relaxed);
     return OK;
@@ -518,6 +519,8 @@ static void apply(struct state_writer *writer, struct list *batches)
     enum err err;
     (void)has_failed(writer, &err);
     const int64_t start_ns = clock_boot_ns(writer->options.clock);
+    const bool may_wait = !read_ahead_is_resident(writer->options.state);
+    const struct thread_usage before = may_wait ? thread_usage_now() : (struct thread_usage){0};
     int64_t now_ns = start_ns;
     if (writer->period_ends_ns == 0) {
         writer->period_ends_ns = now_ns + LIMIT_APPLY_MS * 1000000LL;
@@ -530,6 +533,10 @@ static void apply(struct state_writer *writer, struct list *batches)
         finish(writer, batches, err);
         return;
     }
+    if (may_wait) {
+        flush_policy_add_wait(&writer->policy, thread_usage_slept_ns(before, thread_usage_now(), now_ns - start_ns));
+    }
+    writer->applied_ns = now_ns;
     writer->loads_until_ns = flush_policy_is_behind(&writer->policy) ? now_ns + (now_ns - start_ns) : 0;
     state_show(writer->options.state);
     list_each(link, batches)
@@ -589,6 +596,16 @@ static void take_batches(struct state_writer *writer, struct list *out)
     }
 }
 
+/* From then on, a pause makes an overlay due; INT64_MAX: never. During a late checkpoint, entries pause because the
+ * disk is saturated. */
+static int64_t pause_begins_ns(const struct state_writer *writer)
+{
+    if (!flush_policy_can_use_pause(&writer->policy) || atomic_load(&writer->stats.is_braking)) {
+        return INT64_MAX;
+    }
+    return writer->applied_ns + FLUSH_PAUSE_MS * 1000000LL;
+}
+
 /* With the mutex held, which is let go meanwhile: the job whose turn it is, or more batches. Then at most one flush, so
  * that entries never wait for several. */
 static void work(struct state_writer *writer)
@@ -609,6 +626,9 @@ static void work(struct state_writer *writer)
     }
     int64_t now_ns = clock_boot_ns(writer->options.clock);
     (void)update_brake(writer, now_ns);
+    if (now_ns >= pause_begins_ns(writer)) {
+        flush_policy_use_pause(&writer->policy);
+    }
     if (writer->period_ends_ns != 0 && now_ns >= writer->period_ends_ns) {
         end_period(writer, now_ns);
     } else if (flush_if_loaded(writer)) {
@@ -635,7 +655,7 @@ static void flush_and_pin(struct state_writer *writer)
     }
 }
 
-/* With the mutex held: until there is work, or the period ends. */
+/* With the mutex held: until there is work, a pause can be used, or the period ends. */
 static void wait_for_work(struct state_writer *writer)
 {
     if (writer->stopping || writer->pin_wanted || !is_idle(writer) || choose_flush(writer)) {
@@ -646,7 +666,7 @@ static void wait_for_work(struct state_writer *writer)
         CHECK(pthread_cond_wait(&writer->wake, &writer->mutex) == 0);
         return;
     }
-    int64_t ns = writer->period_ends_ns - clock_boot_ns(writer->options.clock);
+    int64_t ns = MIN(writer->period_ends_ns, pause_begins_ns(writer)) - clock_boot_ns(writer->options.clock);
     struct timespec until = cond_deadline(MAX(ns, 0));
     (void)pthread_cond_timedwait(&writer->wake, &writer->mutex, &until);
 }

@@ -47,14 +47,18 @@ static inline void evicted_reset(const struct state *state)
     evicted.faults = 0;
 }
 
+static inline void evicted_evict(struct page_run run)
+{
+    struct sigaction action = {.sa_sigaction = evicted_on_fault, .sa_flags = SA_SIGINFO};
+    CHECK(sigaction(SIGSEGV, &action, NULL) == 0);
+    CHECK(mprotect(evicted.map + run.first * PAGE_RUN_BYTES, run.count * PAGE_RUN_BYTES, PROT_NONE) == 0);
+    memset(evicted.pages + run.first, true, run.count);
+}
+
 /* All but the meta pages. */
 static inline void evicted_evict_all(struct state *state)
 {
-    size_t pages = state_file_bytes(state) / PAGE_RUN_BYTES - 2;
-    struct sigaction action = {.sa_sigaction = evicted_on_fault, .sa_flags = SA_SIGINFO};
-    CHECK(sigaction(SIGSEGV, &action, NULL) == 0);
-    CHECK(mprotect(evicted.map + (size_t)2 * PAGE_RUN_BYTES, pages * PAGE_RUN_BYTES, PROT_NONE) == 0);
-    memset(evicted.pages + 2, true, pages);
+    evicted_evict((struct page_run){2, state_file_bytes(state) / PAGE_RUN_BYTES - 2});
     evicted.faults = 0;
 }
 
