@@ -24,12 +24,13 @@ static enum err run_due_table(struct procedure *p, bool dates)
     struct run_due_state *state = p->state;
     struct rows *rows = procedure_rows(p, in->partition);
     struct run_due_ask ask = {0};
-    unsigned max = in->others > 0 ? MAX(1U, size_beside_others(rows, dates) / in->others) : LIMIT_QUEUE_DUE_ALONE;
+    unsigned max = in->others > 0 ? MAX((unsigned)LIMIT_QUEUE_DUE_MIN, size_beside_others(rows, dates) / in->others)
+                                  : LIMIT_QUEUE_DUE_ALONE;
     if (!dates) { /* what it sends must not pile up in the outbox */
         TRY(relay_is_behind(rows, &state->relay_is_behind));
     }
     if (state->relay_is_behind) {
-        max = MIN(max, (unsigned)LIMIT_QUEUE_DUE_HELD);
+        max = MIN(max, (unsigned)LIMIT_QUEUE_DUE_BESIDE);
     }
     if (state->relay_is_behind && CLUSTER_KNOWS(p->known, MOVE_RELAY_SINCE)) {
         FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, relay_is_behind, true);

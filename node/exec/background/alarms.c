@@ -17,7 +17,7 @@
 #include "node/time/stamp.h"
 
 enum { AGAIN_MS = 200 /* pause after a failure */, ALONE_MS = 1000 };
-enum { SLICE_MS = 4 }; /* of each fast tick's interval (alarms.h) */
+enum { SLICE_MS = 5 }; /* of each fast tick's interval (alarms.h) */
 
 struct alarm_entry {
     const struct kind *kind;

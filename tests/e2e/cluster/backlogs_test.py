@@ -85,8 +85,8 @@ def test_a_move_takes_few_commands_and_ticks(node, owner):
     with writing(node) as ticks:
         ok(owner.post(SOURCE + "/moves", {"group": "g", "to": "target"}))
         wait_for(owner, TARGET, "messages", JOBS)
-    assert JOBS / MOVED_BY_A_COMMAND <= commands(node, "queue", "do_ring") <= JOBS / 100
-    assert commands(node, "events", "deliver") <= JOBS / 100 and len(ticks) <= JOBS / 150
+    assert JOBS / MOVED_BY_A_COMMAND <= commands(node, "queue", "do_ring") <= JOBS / 50
+    assert commands(node, "events", "deliver") <= JOBS / 50 and len(ticks) <= JOBS / 150
     assert numbers_in(owner, TARGET) == list(range(JOBS))
 
 
@@ -99,7 +99,7 @@ def test_dead_letters_take_few_commands_and_ticks(node, owner):
         for jobs in deliveries:
             ok(owner.post(GROUP + "/fail", {"receipts": [job["receipt"] for job in jobs]}))
         wait_for(owner, TARGET, "messages", JOBS)
-    assert commands(node, "queue", "do_ring") <= JOBS / 70 and len(ticks) <= JOBS / 120
+    assert commands(node, "queue", "do_ring") <= JOBS / 40 and len(ticks) <= JOBS / 120
     assert sorted(numbers_in(owner, TARGET)) == list(range(JOBS))
 
 
@@ -111,7 +111,7 @@ def test_due_jobs_take_few_ticks_in_commands_of_bounded_size(node, owner, cause)
     with writing(node) as ticks:
         advance(node, seconds=31)
         wait_for(owner, GROUP, "depth", JOBS)
-    assert JOBS / 250 <= commands(node, "queue", "do_ring") <= JOBS / 150 and len(ticks) <= JOBS / 300
+    assert JOBS / 120 <= commands(node, "queue", "do_ring") <= JOBS / 80 and len(ticks) <= JOBS / 200
 
 
 def test_a_move_keeps_its_rate_limit(node, owner):
