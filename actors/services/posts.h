@@ -14,6 +14,7 @@ struct webhook_post {
     struct bytes tracestate;  /* goes with it; any bytes */
     struct sealed_secret secret;
     struct bytes previous; /* the secret before it, sealed for the same row: it signs too. Empty: none */
+    bool is_extra;         /* its webhook has the default number of requests open already */
     bool unsent;           /* out: this node sends too many messages at present, so the server was not asked */
     unsigned status;       /* out, HTTP's; 0: there was no answer */
     int64_t retry_after_s; /* out; 0: the answer does not say it */

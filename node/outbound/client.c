@@ -15,6 +15,9 @@ enum { BODY_MS = 2000 /* a response's body may take so long after its headers */
 /* Beyond LIMIT_POSTS there is a reserve for servers with few requests under way. So one server that hangs, however many
  * webhooks point to it, leaves room for the others. */
 enum { RESERVE_POSTS = 128, RESERVE_POSTS_PER_SERVER = 16 };
+/* Two webhooks of a high concurrency could take all of LIMIT_POSTS, and starve a small one with the same server. So
+ * extra requests stop earlier. */
+enum { EXTRA_POSTS_MAX = LIMIT_POSTS - 64 };
 
 struct http_client {
     struct networks allowed;
@@ -375,14 +378,14 @@ static uint32_t server_of(const char *url)
 }
 
 /* The caller holds the mutex. */
-static bool has_room(const struct http_client *client, uint32_t server)
+static bool has_room(const struct http_client *client, const struct http_post *post)
 {
     unsigned same = 0;
-    if (client->count < LIMIT_POSTS) {
+    if (client->count < (post->is_extra ? EXTRA_POSTS_MAX : LIMIT_POSTS)) {
         return true;
     }
     for (struct list *link = client->taken.next; link != &client->taken; link = link->next) {
-        same += container_of(link, struct http_post, taken_link)->server == server;
+        same += container_of(link, struct http_post, taken_link)->server == post->server;
     }
     return client->count < LIMIT_POSTS + RESERVE_POSTS && same < RESERVE_POSTS_PER_SERVER;
 }
@@ -393,7 +396,7 @@ bool http_client_send(struct http_client *client, struct http_post *post)
     post->client = client;
     post->message.run = on_worker;
     (void)pthread_mutex_lock(&client->mutex);
-    bool taken = has_room(client, post->server);
+    bool taken = has_room(client, post);
     if (taken) {
         client->count++;
         client->count_max = MAX(client->count_max, client->count);

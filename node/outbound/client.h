@@ -24,6 +24,7 @@ struct http_post {
     void (*sign)(struct http_post *post, struct buf *headers);
     void (*done)(struct http_post *post); /* on the worker; owns the post */
     bool keeps_response;                  /* the body is wanted */
+    bool is_extra;                        /* it is refused earlier than others if the client is busy */
     const char *kept_header;              /* the name of a response header that is wanted; NULL: none */
     /* If not 0, the request is a GET that keeps so much of the decompressed body, and must end within get_ms. */
     size_t get_bytes_max;

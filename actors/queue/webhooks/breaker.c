@@ -12,6 +12,7 @@ enum {
     SHOWN_PAUSE_MS = 1000, /* after the first, a shorter one is not worth a log entry */
     REFUSAL_PAUSE_MAX_MS = 2000,
     NODE_BUSY_MS = 1000,
+    WINDOW_DOUBLINGS_MAX = 8, /* lead from 1 to the highest concurrency */
     SLOW_MS = 1000,
     COUNTED_REQUESTS = 2 * BREAKER_FAILURES
 };
@@ -87,15 +88,28 @@ static void record_failure(struct breaker *breaker, const struct breaker_request
     }
 }
 
+static void record_unsent(struct breaker *breaker, unsigned open, int64_t now_ms)
+{
+    breaker->window = (struct breaker_window){MAX(open, 1), now_ms};
+    if (open == 0) {
+        breaker->asked_until = MAX(breaker->asked_until, now_ms + NODE_BUSY_MS);
+    }
+}
+
 void breaker_record(struct breaker *breaker, const struct breaker_request *request, const struct webhook_post *result,
                     unsigned open, int64_t now_ms)
 {
-    const int64_t asked_ms = result->unsent ? NODE_BUSY_MS : webhook_asked_ms(result);
+    if (result->unsent) {
+        record_unsent(breaker, open, now_ms);
+        return;
+    }
+    const int64_t asked_ms = webhook_asked_ms(result);
     if (asked_ms > 0) {
         breaker->asked_until = MAX(breaker->asked_until, now_ms + asked_ms);
     }
     if (webhook_has_taken(result)) {
         *breaker = (struct breaker){.asked_until = breaker->asked_until,
+                                    .window = breaker->window,
                                     .retries_hang = breaker->retries_hang && !request->is_retry};
         return;
     }
@@ -107,7 +121,7 @@ void breaker_record(struct breaker *breaker, const struct breaker_request *reque
     const bool is_refusal = refuses_message(result->status);
     if (is_refusal && breaker->refused_len < BREAKER_REFUSALS) {
         add_refused(breaker, request->message);
-    } else if (!result->unsent) {
+    } else {
         record_failure(breaker, request, is_refusal, now_ms);
     }
 }
@@ -119,13 +133,23 @@ void breaker_load_add(struct breaker_load *load, const struct breaker_request *r
     load->first_attempt_probes += !request->is_retry && request->is_probe;
 }
 
+static unsigned requests_max(const struct breaker_window *window, unsigned concurrency, int64_t now_ms)
+{
+    const int64_t doublings = MAX(now_ms - window->since, 0) / NODE_BUSY_MS;
+    if (window->requests == 0 || doublings >= WINDOW_DOUBLINGS_MAX) {
+        return concurrency;
+    }
+    return MIN(window->requests << doublings, concurrency);
+}
+
 struct breaker_permit breaker_permit(const struct breaker *breaker, const struct breaker_load *load, int64_t now_ms)
 {
     const int64_t wait_ms = MAX(breaker->asked_until, breaker->first_attempts.probe_at) - now_ms;
     if (wait_ms > 0) {
         return (struct breaker_permit){.wait_ms = wait_ms};
     }
-    struct breaker_permit permit = {.requests = load->concurrency - MIN(load->requests, load->concurrency)};
+    const unsigned max = requests_max(&breaker->window, load->concurrency, now_ms);
+    struct breaker_permit permit = {.requests = max - MIN(load->requests, max)};
     if (is_open(&breaker->first_attempts)) {
         permit.requests = load->first_attempt_probes > 0 ? 0 : MIN(permit.requests, 1);
     }
@@ -133,7 +157,7 @@ struct breaker_permit breaker_permit(const struct breaker *breaker, const struct
         return permit;
     }
     /* Retries that hang leave half of the slots to first attempts. */
-    const unsigned retries_max = is_open(&breaker->retries) ? 1 : MAX(load->concurrency / 2, 1);
+    const unsigned retries_max = is_open(&breaker->retries) ? 1 : MAX(max / 2, 1);
     if (breaker->retries.probe_at > now_ms) {
         permit.retry_wait_ms = breaker->retries.probe_at - now_ms;
     } else if (load->retries >= retries_max) {

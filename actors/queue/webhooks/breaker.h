@@ -11,6 +11,9 @@
  * The thresholds suit ten open requests. Failures often end sooner than successes, so among a hundred, five would come
  * before the first success whenever 5 % of the messages are bad. So a hundred count as ten: every tenth failure does.
  *
+ * A node that has too many requests leaves further ones unsent. That is no fault of the server, so the webhook goes on
+ * with as many requests as it got, and doubles that window each second. It pauses only if it got none.
+ *
  * Invariant: unless the server sends Retry-After, the failure of a retry never delays a first attempt. */
 #ifndef BELFRY_ACTORS_QUEUE_BREAKER_H
 #define BELFRY_ACTORS_QUEUE_BREAKER_H
@@ -32,10 +35,14 @@ struct circuit {
 /* All 0 at first. Times are by now_ms. */
 struct breaker {
     struct circuit first_attempts, retries;
-    int64_t asked_until;   /* by Retry-After, or because this node has too many requests */
+    int64_t asked_until;   /* by Retry-After, or because this node has room for no request */
     int64_t backoff_until; /* the end of the pause that is shown; 0 while both circuits are closed */
     bool retries_hang;     /* a request has failed slowly, and no retry has succeeded since */
     unsigned uncounted;    /* failures since the last one that counted */
+    struct breaker_window {
+        unsigned requests; /* that were open when one was last left unsent; 0: none ever was */
+        int64_t since;
+    } window;
     unsigned refused_len;
     struct breaker_message refused[BREAKER_REFUSALS]; /* since the last success */
 };
@@ -48,7 +55,7 @@ struct breaker_request {
 };
 struct breaker_request breaker_start(const struct breaker *breaker, struct breaker_message message, bool is_retry,
                                      int64_t now_ms);
-/* `open` is the number of open requests, with this one. */
+/* `open` is the number of open requests, with this one if it was sent. */
 void breaker_record(struct breaker *breaker, const struct breaker_request *request, const struct webhook_post *result,
                     unsigned open, int64_t now_ms);
 

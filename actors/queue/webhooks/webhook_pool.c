@@ -67,7 +67,9 @@ void webhook_pool_start(struct procedure *p, struct post_pool *pool, const struc
                                  .receipt = attempt->receipt,
                                  .number = attempt->number,
                                  .has_tenant = attempt->has_tenant};
-    procedure_post_start(p, slot, &attempt->post);
+    struct webhook_post post = attempt->post;
+    post.is_extra = post_pool_count(pool, POST_SLOT_RUNNING) >= LIMIT_WEBHOOK_CONCURRENCY_DEFAULT;
+    procedure_post_start(p, slot, &post);
 }
 
 int64_t webhook_pool_linger_ms(const struct post_pool *pool, int64_t now_ms)
@@ -81,12 +83,21 @@ int64_t webhook_pool_linger_ms(const struct post_pool *pool, int64_t now_ms)
     return post_pool_count(pool, POST_SLOT_ENDED) > 0 ? MIN(linger_ms, LINGER_MS) : 0;
 }
 
+static unsigned count_sent(const struct post_pool *pool)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < pool->len; i++) {
+        count += pool->slots[i]->state != POST_SLOT_FREE && !pool->slots[i]->result.unsent;
+    }
+    return count;
+}
+
 size_t webhook_pool_collect(struct post_pool *pool, const struct webhook *webhook, int64_t now_ms,
                             struct webhook_attempt *out)
 {
     struct pool_data *data = pool->data;
     size_t len = 0;
-    const unsigned open = (unsigned)pool->len - post_pool_count(pool, POST_SLOT_FREE);
+    const unsigned open = count_sent(pool);
     for (size_t i = 0; i < pool->len; i++) {
         struct post_slot *slot = pool->slots[i];
         const struct running_attempt *ended = slot->data;

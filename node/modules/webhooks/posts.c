@@ -160,6 +160,7 @@ static bool send_one(struct node_worker *worker, struct posts *posts, size_t at)
     post->http.worker = &worker->worker;
     post->http.sign = sign;
     post->http.done = on_answer;
+    post->http.is_extra = message->is_extra;
     post->posts = posts;
     post->at = at;
     post->began_ns = clock_boot_ns(worker->node->clock);

@@ -315,3 +315,20 @@ def test_a_server_that_is_down_is_spared_at_a_high_concurrency(hook):
     made = hook(range(1000), lambda _: 503, concurrency=100)
     time.sleep(10)
     assert len(made.receiver.requests) <= 200 and made.get()["held_by"] == "webhook_backoff"
+
+
+@pytest.mark.needs("simulation")
+def test_hanging_webhooks_of_a_high_concurrency_leave_room_for_others(hook):
+    """They want all 512 requests of the node. The others end before the first of those times out."""
+    gate = Gate()
+    first = hook(range(256), lambda body: 204 if body == "small" else gate(body), concurrency=256)
+    hook(range(256), None, url=first.receiver.url, concurrency=256)
+    harness.wait("the node is full", lambda: len(first.receiver.requests) >= 448)
+    same_host = hook(["small"] * 30, None, url=first.receiver.url)
+    other_host = hook(range(300), lambda _: time.sleep(0.1) or 204, concurrency=100)
+    time.sleep(5)
+    acked = same_host.get()["acked"], other_host.get()["acked"]
+    gate.released.release(512)
+    assert acked == (30, 300)
+    first.takes(30 + 512, 10)
+    assert len(first.receiver.requests) == 30 + 512
