@@ -195,6 +195,7 @@ enum {
     EARLIER_NAMES_SINCE = 9,    /* a message keeps its unique_id when a later one takes it */
     LATE_ENDS_SINCE = 9,        /* a job that ends after the retention has a record, and a skipped one its time */
     CLAIMS_ETAG_SINCE = 9,      /* a change of an account's claims obeys If-Match */
+    REPEATED_IDS_SINCE = 9,     /* the repeats of an id in one publish need no room */
 };
 
 #endif

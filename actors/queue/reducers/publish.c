@@ -16,6 +16,7 @@
 #include "actors/queue/reducers/unique_hold.h"
 #include "actors/queue/rows/room_holder.h"
 #include "actors/queue/tenants/tenant_backlog.h"
+#include "node/base/map.h"
 
 /* ---- deduplication ---- */
 
@@ -123,8 +124,24 @@ enum err queue_release_dedup_ids(struct queue *queue)
 
 /* ---- what a request needs of the topic ---- */
 
+struct identity {
+    uint8_t digest[UNIQUE_DIGEST_BYTES];
+    bool is_unique;
+};
+
+/* The last message that a request will store under one id. Room is counted before any row is written, so the rows do
+ * not show that a later message of the request repeats or replaces it. Room for that one would make drop_oldest erase
+ * a message for nothing. */
+struct planned {
+    struct identity identity;
+    bool is_stored, is_latest;
+    size_t replaced_bytes; /* of the message from before the request whose place it takes */
+    size_t added_bytes;    /* its share of the need */
+};
+
 struct need {
-    struct room_need room; /* a message whose dedup_id comes twice in the request counts twice */
+    struct room_need room;
+    struct map planned; /* while the need is counted */
     struct unique_cache uniques;
     struct successor_cache successors;
     struct tenant_allowances tenants;
@@ -156,30 +173,79 @@ static enum err count_priority(struct queue *queue, struct need *need, uint32_t 
     return OK;
 }
 
+static bool has_identity(const void *item, const void *identity)
+{
+    return memcmp(&((const struct planned *)item)->identity, identity, sizeof(struct identity)) == 0;
+}
+
+/* The request's entry for the message's id, which is new if `is_stored` is false. NULL: the message has no id. */
+static struct planned *plan_for(struct queue *queue, struct need *need, const struct publish_head *head,
+                                const struct queue_message *message)
+{
+    if (!(is_unique(message) || dedups(queue, head)) || queue->ctx->known < REPEATED_IDS_SINCE) {
+        return NULL;
+    }
+    struct identity identity = {.is_unique = is_unique(message)};
+    memcpy(identity.digest, head->dedup, sizeof identity.digest);
+    const uint64_t hash = map_hash(bytes_of(&identity, sizeof identity));
+    struct planned *planned = map_find(&need->planned, hash, &identity);
+    if (planned == NULL) {
+        planned = arena_alloc(queue->ctx->arena, sizeof *planned);
+        *planned = (struct planned){.identity = identity};
+        map_add(&need->planned, hash, planned);
+    }
+    return planned;
+}
+
+static enum err count_message(struct queue *queue, struct need *need, const struct publish_head *head,
+                              const struct queue_message *message)
+{
+    struct planned *planned = plan_for(queue, need, head, message);
+    const bool latest = is_latest(queue, head, message);
+    struct replaceable old = {0};
+    bool replaces = false;
+    if (planned == NULL || !planned->is_stored) {
+        uint64_t duplicate;
+        TRY(find_duplicate(queue, &need->uniques, head, message, &duplicate));
+        if (duplicate != 0) { /* what was published already needs no room */
+            return OK;
+        }
+        TRY(latest ? successor_find(queue, &need->successors, head->dedup, &old) : OK);
+        replaces = old.id != 0;
+    } else if (!latest) {
+        return OK;
+    } else if (planned->is_latest) {
+        replaces = true;
+        old.bytes = planned->replaced_bytes;
+        need->room.bytes -= planned->added_bytes;
+    }
+    if (UNLIKELY(tenant_backlog_may_be_bounded(queue, message)) && !replaces && !queue->ignores_tenant_limits) {
+        TRY(tenant_backlog_admit(queue, &need->tenants, message));
+    }
+    const size_t added_bytes = head->len > old.bytes ? head->len - old.bytes : 0;
+    need->room.count += !replaces;
+    need->room.bytes += added_bytes;
+    need->room.has_unique_ids |= is_unique(message);
+    if (planned != NULL) {
+        *planned = (struct planned){planned->identity, true, latest, old.bytes, added_bytes};
+    }
+    return message->lease_s > 0 ? OK : count_priority(queue, need, message->priority); /* a job's gives way */
+}
+
 /* Errors: ERR_LIMIT_REACHED, ERR_TOPIC_FULL. */
 static enum err count_need(struct queue *queue, struct bytes rest, struct need *need)
 {
     struct publish_head head;
     struct queue_message message;
+    enum err err = OK;
     need->room = (struct room_need){0};
     need->uniques.len = need->successors.len = need->tenants.len = need->priorities_len = 0;
-    while (publish_next(&rest, &head, &message)) {
-        uint64_t duplicate;
-        TRY(find_duplicate(queue, &need->uniques, &head, &message, &duplicate));
-        if (duplicate == 0) { /* what was published already needs no room */
-            struct replaceable old = {0};
-            TRY(is_latest(queue, &head, &message) ? successor_find(queue, &need->successors, head.dedup, &old) : OK);
-            if (UNLIKELY(tenant_backlog_may_be_bounded(queue, &message)) && old.id == 0 &&
-                !queue->ignores_tenant_limits) {
-                TRY(tenant_backlog_admit(queue, &need->tenants, &message));
-            }
-            need->room.count += old.id == 0;
-            need->room.bytes += head.len > old.bytes ? head.len - old.bytes : 0;
-            need->room.has_unique_ids |= is_unique(&message);
-            TRY(message.lease_s > 0 ? OK : count_priority(queue, need, message.priority)); /* a job's gives way */
-        }
+    map_init(&need->planned, has_identity);
+    while (err == OK && publish_next(&rest, &head, &message)) {
+        err = count_message(queue, need, &head, &message);
     }
-    return OK;
+    map_close(&need->planned);
+    return err;
 }
 
 /* ---- publishing ---- */

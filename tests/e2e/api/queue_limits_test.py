@@ -51,6 +51,44 @@ def test_drop_oldest_drops_enough_but_nothing_for_a_message_that_cannot_fit(node
     assert (topic.get()["messages"], topic.get()["dropped"]) == (2, 2)
 
 
+LATEST = {"unique_id": "u", "unique_mode": "latest"}
+REPEATS = [  # the fields of a request's messages, and how many of them stay
+    ([{"dedup_id": "d"}] * 8, 1), ([{}] * 8, 1), ([{"unique_id": "u"}] * 8, 1), ([LATEST] * 8, 1),
+    ([LATEST, {"unique_id": "u"}] * 4, 1), ([{"unique_id": "u"}, LATEST] * 4, 2),
+    ([{"dedup_id": "u"}, {"unique_id": "u"}] * 4, 2), ([LATEST | {"body": BODY * 4}, LATEST], 1)]
+
+
+def send_repeats(topic, repeats, **fields):
+    messages = [{"body": BODY} | fields | own for own in repeats]
+    return topic.owner.post(topic.path + "/messages", {"messages": messages})
+
+
+def test_repeats_of_an_id_in_one_request_need_no_room(node):
+    ada = node.signup("ada")
+    for repeats, new in REPEATS:
+        for limit in ({"max_messages": 10}, {"max_bytes": 10_000}):
+            topic = Topic(ada, overflow="drop_oldest", dedup_by_body=True, **limit)
+            topic.publish(*(str(number) + BODY[1:] for number in range(10)))
+            assert len(set(expect(send_repeats(topic, repeats), 201)["ids"])) == new
+            settle(node)
+            assert (topic.get()["messages"], topic.get()["dropped"]) == (10, new), (repeats, limit)
+        for limit in ("max_messages", "tenant_max_backlog"):
+            topic = Topic(ada, dedup_by_body=True, **{limit: new + 1})
+            topic.publish("old", tenant="t")
+            expect(send_repeats(topic, [*repeats, {"body": "too many"}], tenant="t"), 409)
+            expect(send_repeats(topic, repeats, tenant="t"), 201)
+
+
+def test_repeats_that_are_stored_need_room(node):
+    ada = node.signup("ada")
+    expect(send_repeats(Topic(ada, max_messages=2, dedup_window_ms=0), [{"dedup_id": "d"}] * 3), 409)
+    topic = Topic(ada, max_bytes=3000)
+    topic.publish(BODY)
+    topic.publish(BODY, **LATEST)
+    expect(send_repeats(topic, [LATEST | {"body": "x"}, LATEST | {"body": "x" * 1913}]), 409)
+    expect(send_repeats(topic, [LATEST | {"body": "x"}, LATEST | {"body": "x" * 1912}]), 201)
+
+
 @pytest.mark.parametrize("settings, left", [({"max_messages": 10}, 100), ({"max_bytes": 200_000}, 200),
                                             ({"max_bytes": 10_000, "overflow": "drop_oldest"}, 10)])
 def test_a_lowered_limit_frees_space_without_a_publish(node, settings, left):
