@@ -186,11 +186,11 @@ def test_each_partition_takes_as_many_as_fit(run, node, user, language):
 
 
 @both
-def test_repeats_of_an_identifier_push_no_message_out(run, node, user, language):
-    topic = new_topic(user, max_messages=10, overflow="drop_oldest")
+@pytest.mark.parametrize("fields", [{"dedup_id": "d"}, {}], ids=["dedup_id", "dedup_by_body"])
+def test_repeats_of_an_identifier_push_no_message_out(run, node, user, language, fields):
+    topic = new_topic(user, max_messages=10, overflow="drop_oldest", dedup_by_body=True)
     ok(user.post(f"/v1/topics/{topic}/messages", {"messages": plain(*range(10))}))
-    burst(run, language, [url(node)], plain("first") + [{"body": "once", "dedup_id": "d"}] * 8, key=user.token,
-          topic=topic)
+    burst(run, language, [url(node)], plain("first") + [{"body": "once"} | fields] * 8, key=user.token, topic=topic)
     assert set(stored(user, topic).values()) == {*range(2, 10), "first", "once"}
 
 
@@ -244,6 +244,72 @@ def test_what_any_attempt_has_accepted_is_not_sent_again(run, mock, language, re
     urls = [f"http://127.0.0.1:{free_ports(1)[0]}", server.url]
     assert burst(run, language, urls, plain(*"abcd")) == ["a", "b", "kept", "d"]
     assert sorted("".join(bodies_of(seen)) for seen in server.seen) == ["a", "b", "bcd", "bcd", "d"]
+
+
+@both
+@pytest.mark.parametrize("status, code", [(507, "disk_full"), (503, "no_leader")])
+def test_an_accepted_message_is_not_repeated_once_its_key_may_have_expired(run, mock, language, status, code):
+    """The client's clock is so fast that each pause takes over two minutes."""
+    server = scripted(mock, *[partly(status, code, 1)] * 4)
+    (_, second, third, fourth), = run(language, [server.url], """
+        const now = performance.now.bind(performance);
+        performance.now = () => now() * 20000;
+        show(...await burst(input.messages));
+        """, """
+        import time, types
+        belfry_client.publisher.time = types.SimpleNamespace(monotonic=lambda: time.monotonic() * 20000)
+        show(*await burst(input["messages"]))
+        """, messages=plain(*"abcd"), retry_for=10 ** 9)
+    assert third == "kept" and sum("c" in bodies_of(seen) for seen in server.seen) <= 2
+    if status == 507:
+        assert (second, fourth) == ("b", "d")
+    else:
+        assert second == fourth and (second["status"], second["uncertain"]) == (503, True)
+
+
+@both
+@pytest.mark.parametrize("count", [0, 2], ids=["no address", "two addresses"])
+def test_a_node_that_was_never_connected_leaves_no_doubt(run, mock, language, count):
+    """The name of a stopped container has no address, and localhost often has two. The resolver here is a stub."""
+    server, ports = scripted(mock, problem(422, "invalid_fields")), free_ports(2)
+    assert run(language, [f"http://localhost:{ports[0]}", server.url], """
+        const found = input.ports.map(() => ({ address: "127.0.0.1", family: 4 }));
+        (await import("node:dns")).default.lookup = (name, { all }, done) => process.nextTick(() => {
+          if (found.length === 0) done(Object.assign(new Error(name), { code: "ENOTFOUND", syscall: "getaddrinfo" }));
+          else done(null, all ? found : found[0].address, 4);
+        });
+        show(...await burst(input.messages));
+        """, """
+        import socket
+        def getaddrinfo(name, *_):
+            if not input["ports"]:
+                raise socket.gaierror(socket.EAI_NONAME, name)
+            return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", port)) for port in input["ports"]]
+        socket.getaddrinfo = getaddrinfo
+        show(*await burst(input["messages"]))
+        """, messages=plain(*"abcd"), ports=ports[:count]) == [list("abcd")]
+
+
+def test_a_proxy_of_the_client_can_publish(run, mock):
+    """Vue wraps a component's data in one. It has none of the client's private members."""
+    assert run("js", [mock(echo).url], """
+        show(await new Proxy(belfry, {}).publish(topic, "a"), await Object.create(belfry).publish(topic, "b"));
+        """, "") == [["a", "b"]]
+
+
+def test_a_batch_renews_the_session_in_the_context_of_a_caller(run, mock):
+    """A session store may need the context variables of a web framework's request."""
+    server = scripted(mock, problem(401, "unauthorized"))
+    server.fixed["/v1/auth/refresh"] = Reply(body={"access_token": "a", "refresh_token": "r", "expires_in": 900})
+    assert run("python", [server.url], "", """
+        import contextvars, types
+        database = contextvars.ContextVar("database")
+        database.set({"token": "r"})
+        store = types.SimpleNamespace(load=lambda: database.get()["token"], save=lambda _: None)
+        client = belfry_client.AsyncBelfry(nodes, session_store=store)
+        await client.access_token()
+        show(*await asyncio.gather(*(client.publish(topic, body) for body in "abcd")))
+        """) == [list("abcd")]
 
 
 @both

@@ -236,7 +236,8 @@ export class Belfry {
 
   async publish(topic, body, fields = {}, limits = {}) {
     const message = { ...fields, body };
-    if (typeof topic !== "string" || !this.#mayShareRequest(limits)) {
+    const isProxy = !(#publisher in this); // such as Vue's, which has no private members
+    if (isProxy || typeof topic !== "string" || !this.#mayShareRequest(limits)) {
       return (await this.api.publishMessages({ topic, body: { messages: [message] } }, limits)).ids[0];
     }
     const text = this.#queueJson.stringify(message);

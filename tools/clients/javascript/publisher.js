@@ -10,6 +10,8 @@ import { BelfryError } from "./errors.js";
 
 const OPEN_MAX = 4, WAIT_MS = 50, BATCH_MESSAGES_MAX = 1_000, BATCH_BYTES_MAX = 256 * 1024;
 const SPLIT_PARTS = 10; // if all messages are refused, halving would take two requests for each
+const ACCEPTED_REPEAT_MS = 60_000; // a node may forget a key after two minutes, and then store `accepted` again
+const UNCONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
 
 function documentOf(texts) {
   return `{"messages":[${texts.join(",")}]}`;
@@ -22,7 +24,7 @@ function mayConcernOneMessage({ status, code }) {
 
 /** Unlike `uncertain`, this includes a 503, which may come after some of a topic's partitions have stored theirs. */
 function mayHaveStored(error) {
-  if (error.status === 0) return (error.cause?.cause ?? error.cause)?.code !== "ECONNREFUSED";
+  if (error.status === 0) return !UNCONNECTED.includes((error.cause?.cause ?? error.cause)?.code);
   return error.status >= 500 && error.status !== 507 && error.code !== "upgrading";
 }
 
@@ -44,7 +46,7 @@ class Batch {
     return this.calls.length === BATCH_MESSAGES_MAX || this.bytes >= BATCH_BYTES_MAX;
   }
 
-  /** A node makes room for each repeat of an identifier in a request, so drop_oldest would erase too many messages. */
+  /** Until an upgrade to 0.9.0 is finished, drop_oldest erases a message for each repeat of an id in a request. */
   admits(bytes, identifier) {
     return this.bytes + bytes <= BATCH_BYTES_MAX && !this.identifiers.has(identifier);
   }
@@ -113,7 +115,7 @@ export class Publisher {
 
   /** Gives each call its id or its error, and never rejects. Retries end at `until`, also those of the parts. */
   async #settle(name, calls, until) {
-    const retryForMs = Math.max(until - performance.now(), 0), unsettled = new Set(calls);
+    const began = performance.now(), retryForMs = Math.max(until - began, 0), unsettled = new Set(calls);
     if (calls.length === 1) {
       const [{ text, resolve, reject }] = calls;
       return this.#sendAlone(name, text, retryForMs).then(resolve, reject);
@@ -125,7 +127,9 @@ export class Publisher {
         unsettled.delete(calls[index]);
       }
       if (mayHaveStored(error)) doubt = error;
-      if (!doubt && mayConcernOneMessage(error)) throw refusal = error;
+      const mustEnd = unsettled.size < calls.length && performance.now() - began > ACCEPTED_REPEAT_MS;
+      if (!doubt && (mustEnd || mayConcernOneMessage(error))) throw refusal = error;
+      if (mustEnd) throw error;
     }
     try {
       const { ids } = await this.#send(name, { text: documentOf(calls.map(call => call.text)), retryForMs, onFailure });

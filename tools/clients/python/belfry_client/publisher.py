@@ -11,6 +11,7 @@ import asyncio
 import contextvars
 import dataclasses
 import math
+import socket
 import time
 from collections.abc import Callable
 from typing import Any
@@ -21,12 +22,14 @@ from belfry_client.errors import BelfryError
 
 OPEN_MAX, WAIT_S, BATCH_MESSAGES_MAX, BATCH_BYTES_MAX = 4, 0.05, 1000, 256 * 1024
 SPLIT_PARTS = 10  # if all messages are refused, halving would take two requests for each
+ACCEPTED_REPEAT_S = 60  # a node may forget a key after two minutes, and then store `accepted` again
 
 
 @dataclasses.dataclass(slots=True)
 class Call:
     text: bytes
     result: asyncio.Future[str]  # cancelled with the caller's task
+    context: contextvars.Context
     on_cancel: Callable[[], None] | None = None
 
 
@@ -41,7 +44,7 @@ class Batch:
         return len(self.calls) == BATCH_MESSAGES_MAX or self.size >= BATCH_BYTES_MAX
 
     def admits(self, size: int, identifier: str) -> bool:
-        """A node makes room for each repeat of an identifier in a request, so drop_oldest would erase too much."""
+        """Until an upgrade to 0.9.0 is finished, drop_oldest erases a message for each repeated id in a request."""
         return self.size + size <= BATCH_BYTES_MAX and not (identifier and identifier in self.identifiers)
 
 
@@ -58,10 +61,15 @@ def may_concern_one_message(error: BelfryError) -> bool:
     return error.code == "upgrading" or (400 <= error.status < 500 and error.status not in (401, 429))
 
 
+def is_failure_to_connect(cause: BaseException | None) -> bool:
+    """If a name has several addresses, asyncio joins the errors of all in a plain OSError."""
+    return isinstance(cause, (ConnectionRefusedError, socket.gaierror)) or str(cause).startswith("Multiple exceptions")
+
+
 def may_have_stored(error: BelfryError) -> bool:
     """Unlike `uncertain`, this includes a 503, which may come after some of a topic's partitions have stored theirs."""
     if error.status == 0:
-        return not isinstance(error.__cause__, ConnectionRefusedError)
+        return not is_failure_to_connect(error.__cause__)
     return error.status >= 500 and error.status != 507 and error.code != "upgrading"
 
 
@@ -104,7 +112,7 @@ class Publisher:
         if topic.waiting and not topic.waiting.admits(size, identifier):
             self._flush(topic)
         batch = topic.waiting or self._begin_batch(topic)
-        batch.calls.append(call := Call(text, loop.create_future()))
+        batch.calls.append(call := Call(text, loop.create_future(), contextvars.copy_context()))
         batch.size += size
         batch.identifiers.add(identifier)
         if batch.is_full():
@@ -148,8 +156,9 @@ class Publisher:
                 self._flush(topic)
 
     def _start(self, name: str, calls: list[Call], until: float) -> asyncio.Task[None]:
-        """The task belongs to no caller: it has nobody's deadline, and goes on until all its calls are cancelled."""
-        task = asyncio.create_task(self._settle(name, calls, until), context=contextvars.Context())
+        """The task goes on until all its calls are cancelled. It has a caller's context, which a session store may
+        need. No call that shares a request has a deadline there."""
+        task = asyncio.create_task(self._settle(name, calls, until), context=calls[0].context.copy())
 
         def cancel_if_unwanted() -> None:
             if not task.cancelling() and all(call.result.done() for call in calls):
@@ -178,18 +187,22 @@ class Publisher:
             return
         doubt: BelfryError | None = None  # the last error after which the batch may be stored
         refusal: BelfryError | None = None  # the one for which it is split
+        began, has_accepted = time.monotonic(), False
 
         def on_failure(error: BelfryError) -> None:
-            nonlocal doubt, refusal
+            nonlocal doubt, refusal, has_accepted
             for accepted in error.problem.get("accepted", []):  # a later attempt's error may not list them
                 resolve(calls[accepted["index"]], accepted["id"])
+                has_accepted = True
             if may_have_stored(error):
                 doubt = error
-            if not doubt and may_concern_one_message(error):
+            must_end = has_accepted and time.monotonic() - began > ACCEPTED_REPEAT_S
+            if not doubt and (must_end or may_concern_one_message(error)):
                 refusal = error
+            if refusal or must_end:
                 raise error
         try:
-            published = await self._send(name, [call.text for call in calls], max(until - time.monotonic(), 0),
+            published = await self._send(name, [call.text for call in calls], max(until - began, 0),
                                          on_failure if len(calls) > 1 else None)
             if not isinstance(published, dict) or len(published.get("ids", [])) != len(calls):
                 raise BelfryError(502, {"code": "http_error",
