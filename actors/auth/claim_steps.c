@@ -132,4 +132,21 @@ static enum err ask_account(struct procedure *p)
     return OK;
 }
 
-const struct step settle_name_steps[] = {{"read", step_read_alarm_partition, false}, {"ask", ask_account, false}, {0}};
+/* An interrupted import leaves thousands of names, and its repetition waits for them. So the next name follows
+ * immediately, unless this one is still pending. */
+static enum err check_progress(struct procedure *p)
+{
+    const struct claim *settled = p->state;
+    struct claim next = {0};
+    struct name name;
+    if (find_overdue(p, &next, &name) == OK && !bytes_eq(next.key, settled->key)) {
+        *((const struct alarm_in *)p->in)->more = true;
+    }
+    return OK;
+}
+
+const struct step settle_name_steps[] = {{"read", step_read_alarm_partition, false},
+                                         {"ask", ask_account, false},
+                                         {"read_again", step_read_alarm_partition, false},
+                                         {"check_progress", check_progress, false},
+                                         {0}};

@@ -9,12 +9,13 @@ import io
 import json
 import subprocess
 import sys
+import time
 
 import jwt
 import pytest
 
 from accounts import PASSWORD, administrator, login
-from harness import Node
+from harness import Node, wait
 from harness.cli import belfry, operate
 from harness.client import expect
 from harness.cuts import Cutter
@@ -401,6 +402,25 @@ def test_a_request_refuses_its_own_repetitions(root):
     users = [*(user(f"apart{number}") for number in range(150)), user("apart0"), user("d", username="APART1")]
     results = expect(root.post("/v1/imported-users", {"users": users}), 200)["results"]
     assert [result["outcome"] for result in results] == ["created"] * 150 + ["refused"] * 2
+
+
+@pytest.mark.needs("simulation")
+def test_the_names_of_a_killed_import_are_freed_faster_than_one_per_tick():
+    """They are overdue after 5 seconds, and a tick takes 10 ms. The command gives up after a minute."""
+    users = [user(f"left{number}") for number in range(600)]
+    with contextlib.closing(Node("--partitions", "1", "--limits", "off")) as node:
+        root = administrator(node.start())
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            request = pool.submit(root.post, "/v1/imported-users", {"users": users})
+            wait("the first names are reserved",
+                 lambda: node.holder.metrics().total("belfry_command_rows_total", op="reserve_user_names"),
+                 interval=0.001)
+            node.kill()
+            assert request.exception()
+        node.start()
+        began = time.monotonic()
+        assert sum(run(node, users)[0].values()) == 600
+        assert time.monotonic() - began < 5 + 1200 * 0.010 / 2
 
 
 @pytest.mark.real_time("it preloads a library that interrupts requests")
