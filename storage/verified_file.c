@@ -15,6 +15,7 @@
 
 #define FILE_NAME "verified"
 #define STATE_FILE "state/data.mdb"
+#define TIME_OF_A_COMMIT UINT64_MAX /* the commit changes the file's time before the hint can follow */
 
 enum { STOP_VERSION = 1, RUN_VERSION = 2, NS_PER_S = 1000000000 };
 enum { CRC_BYTES = 4, VERSION_BYTES = 4, NUMBER_BYTES = 8, FINGERPRINT_BYTES = 6 * NUMBER_BYTES };
@@ -94,7 +95,7 @@ void verified_file_encode_run(const struct run_fingerprint *fingerprint, const s
     buf_add_be(out, NUMBER_BYTES, fingerprint->txn);
     buf_add_be(out, NUMBER_BYTES, fingerprint->meta_pages_crc);
     buf_add_be(out, NUMBER_BYTES, fingerprint->free_list_sum);
-    buf_add_be(out, NUMBER_BYTES, next_sizes != NULL);
+    buf_add_be(out, NUMBER_BYTES, next_sizes == NULL ? fingerprint->modified_ns : TIME_OF_A_COMMIT);
     add_sizes(out, sizes, partitions);
     add_sizes(out, next_sizes == NULL ? sizes : next_sizes, partitions);
     put_be(out->ptr, CRC_BYTES, checksum(buf_bytes(out)));
@@ -122,7 +123,8 @@ struct state_size *verified_file_decode_run(struct bytes content, const struct r
     saved.txn = take_number(&at);
     saved.meta_pages_crc = take_number(&at);
     saved.free_list_sum = take_number(&at);
-    bool was_committing = take_number(&at) != 0;
+    saved.modified_ns = take_number(&at);
+    bool was_committing = saved.modified_ns == TIME_OF_A_COMMIT;
     if (saved.boot_crc != fingerprint->boot_crc || saved.inode != fingerprint->inode) {
         return NULL;
     }
@@ -130,7 +132,8 @@ struct state_size *verified_file_decode_run(struct bytes content, const struct r
         return get_sizes(content, partitions, partitions);
     }
     bool is_same = saved.txn == fingerprint->txn && saved.meta_pages_crc == fingerprint->meta_pages_crc &&
-                   saved.free_list_sum == fingerprint->free_list_sum;
+                   saved.free_list_sum == fingerprint->free_list_sum &&
+                   (was_committing || saved.modified_ns == fingerprint->modified_ns);
     return is_same ? get_sizes(content, 0, partitions) : NULL;
 }
 
@@ -154,6 +157,7 @@ static enum err identify(int fd, struct stat *out_file, struct run_fingerprint *
         return ERR_IO;
     }
     out->inode = out_file->st_ino;
+    out->modified_ns = (uint64_t)out_file->st_mtim.tv_sec * NS_PER_S + (uint64_t)out_file->st_mtim.tv_nsec;
     out->meta_pages_crc = crc32c(0, metas, sizeof metas);
     return OK;
 }
@@ -194,11 +198,10 @@ static enum err take_fingerprint(const char *data, struct state_fingerprint *out
     TRY(err);
     TRY(verified_file_boot_crc(data, &out_run->boot_crc));
     TRY(tree_walk(path, &(struct tree_visit){.fault = note_fault, .ctx = &is_corrupt, .wants = wants_no_rows}, &stats));
-    uint64_t modified_ns = (uint64_t)file.st_mtim.tv_sec * NS_PER_S + (uint64_t)file.st_mtim.tv_nsec;
     *out = (struct state_fingerprint){.txn = stats.txn,
                                       .file_bytes = (uint64_t)file.st_size,
                                       .inode = file.st_ino,
-                                      .modified_ns = modified_ns,
+                                      .modified_ns = out_run->modified_ns,
                                       .meta_pages_crc = out_run->meta_pages_crc,
                                       .free_list_crc = stats.free_list_crc};
     out_run->txn = stats.txn;

@@ -11,7 +11,7 @@
  *
  * A running node keeps version 2 (kill_hint.h). Releases 0.7.0 and 0.8.0 delete it at their start, as a corrupt one.
  *
- *   CRC32C of the rest (4) | version 2 (4) | run_fingerprint (5 x 8) | 1 if a commit is under way, or else 0 (8) |
+ *   CRC32C of the rest (4) | version 2 (4) | run_fingerprint (6 x 8), whose time is all ones during a commit |
  *   the sizes as above | the sizes after that commit
  *
  * All numbers are big endian. */
@@ -28,9 +28,9 @@ struct state_fingerprint {
     uint64_t meta_pages_crc, free_list_crc;
 };
 
-/* It lacks the file's size and time, which a kill during a commit changes. */
 struct run_fingerprint {
     uint64_t boot_crc, inode, txn, meta_pages_crc, free_list_sum;
+    uint64_t modified_ns; /* it shows that another program has written to the file */
 };
 
 /* Whether the state file of the data directory is larger than that, so that a hint is worth having. */
@@ -45,7 +45,7 @@ enum err verified_file_remove(const char *data);
 
 /* Names this boot of the machine, and the directory's device. Errors: ERR_IO. */
 enum err verified_file_boot_crc(const char *data, uint64_t *out) MUST_USE;
-/* Sets `inode` and `meta_pages_crc` from an open state file. Errors: ERR_IO. */
+/* Sets `inode`, `modified_ns` and `meta_pages_crc` from an open state file. Errors: ERR_IO. */
 enum err verified_file_identify(int fd, struct run_fingerprint *out) MUST_USE;
 
 /* `out` must be empty. */

@@ -68,8 +68,12 @@ static void test_another_state_or_a_later_version_has_no_hint(void **state)
     assert_null(verified_file_decode(buf_bytes(&fixture), &fingerprint, PARTITIONS));
 }
 
-static const struct run_fingerprint run = {
-    .boot_crc = 0x55667788, .inode = 1234, .txn = 77, .meta_pages_crc = 0xAABBCCDD, .free_list_sum = 0x311223344};
+static const struct run_fingerprint run = {.boot_crc = 0x55667788,
+                                           .inode = 1234,
+                                           .txn = 77,
+                                           .meta_pages_crc = 0xAABBCCDD,
+                                           .free_list_sum = 0x311223344,
+                                           .modified_ns = 1798941600123456789};
 static const struct state_size next_sizes[PARTITIONS] = {{.live = 7000}, {.live = 300, .staged = 0x100000009}};
 
 /* `expected` is NULL if the content must be no hint. */
@@ -111,6 +115,9 @@ static void test_a_kill_during_a_commit_may_leave_either_transaction(void **stat
     (void)state;
     verified_file_encode_run(&run, sizes, next_sizes, PARTITIONS, &content);
     assert_run_has(&content, run, sizes);
+    struct run_fingerprint partly_written = run;
+    partly_written.modified_ns++;
+    assert_run_has(&content, partly_written, sizes);
     assert_run_has(&content, (struct run_fingerprint){run.boot_crc, run.inode, run.txn + 1}, next_sizes);
     assert_run_has(&content, (struct run_fingerprint){run.boot_crc, run.inode, run.txn + 2}, NULL);
     assert_run_has(&content, (struct run_fingerprint){run.boot_crc + 1, run.inode, run.txn + 1}, NULL);

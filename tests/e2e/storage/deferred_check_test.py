@@ -243,6 +243,13 @@ def test_a_kill_does_not_erase_what_a_request_has_found(stopped):
     assert not start_defers(stopped) and stopped.metric("belfry_corrupt") == 1
 
 
+def test_the_start_checks_first_after_a_program_has_written_to_the_state(ended):
+    """As an interrupted `rsync --inplace` does, it keeps the inode, the meta pages and the free list."""
+    pages = StatePages(ended.data)
+    state_file(ended.data).write_bytes(pages.flipped(marked_row(pages)))
+    assert not start_defers(ended) and ended.metric("belfry_corrupt") == 1
+
+
 def test_the_start_checks_first_after_verify_has_found_corruption(ended):
     flip(ended, marked_row)
     belfry("verify", "--data", ended.data, status=1)
