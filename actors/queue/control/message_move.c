@@ -324,8 +324,16 @@ enum err message_move_arrive(struct command_context *ctx, struct queue_message *
 enum err message_move_come_back(struct queue *queue, struct queue_message message)
 {
     struct history history;
+    struct message_metadata metadata;
     TRY(load(queue, &history));
     message.destinations = BYTES_NONE;
+    message_metadata_read(&message, &metadata);
+    if (metadata.resumes_slip && metadata.origin_topic.len == 0) { /* no dead letter, so its slip was in force here */
+        message.destinations = metadata.origin_slip;
+        FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
+        FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, resumes_slip);
+        message.headers = message_headers_with(message.headers, &metadata, queue->ctx->arena);
+    }
     message.flags &= (uint8_t)~QUEUE_MESSAGE_MOVED;
     TRY(queue_store_forwarded(queue, message));
     if (history.newest.moved == 0) {

@@ -36,11 +36,16 @@ struct bytes move_back_address(const struct queue *queue, struct bytes to, bool 
     if (to.len == 0 && metadata.origin_topic.len == 0) {
         METADATA_SET(&metadata, claimed_via, queue->name);
     }
-    if (group.len > 0 && (to.len == 0 || bytes_eq(to, origin))) {
+    const bool returns = group.len > 0 && (to.len == 0 || bytes_eq(to, origin));
+    const bool keeps_all_slips = queue->ctx->known >= KEEP_SINCE;
+    if (returns) {
         METADATA_SET(&metadata, only_group, group);
-        if (resumes_slips && metadata.origin_slip.len > 0) {
-            METADATA_SET(&metadata, resumes_slip, true);
-        }
+    }
+    if (keeps_all_slips && message->destinations.len > 0) {
+        METADATA_SET(&metadata, origin_slip, message->destinations);
+    }
+    if ((keeps_all_slips || (returns && resumes_slips)) && metadata.origin_slip.len > 0) {
+        METADATA_SET(&metadata, resumes_slip, true);
     }
     message->headers = message_headers_with(message->headers, &metadata, queue->ctx->arena);
     return to.len > 0 ? to : origin;

@@ -3,6 +3,7 @@
 #include "actors/events/relay.h"
 #include "actors/features.h"
 #include "actors/queue/control/message_move.h"
+#include "actors/queue/control/move_back.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/reducers/append.h"
 #include "actors/queue/reducers/job_end.h"
@@ -202,28 +203,56 @@ enum err routing_slip_all_returned(struct queue *queue, struct queue_group *grou
 
 /* ---- at the next topic ---- */
 
+/* Removes the destinations up to and including the one at `index`. */
+static struct bytes slip_after(const struct bytes *names, size_t len, size_t index, const struct caller *publisher,
+                               struct arena *arena)
+{
+    struct buf rest = {0};
+    if (index + 1 >= len) {
+        return BYTES_NONE;
+    }
+    field_strings_begin(&rest, (uint32_t)(len - index - 1));
+    for (size_t i = index + 1; i < len; i++) {
+        field_strings_add(&rest, names[i]);
+    }
+    const struct bytes slip = routing_slip_sign(routing_slip_make(buf_bytes(&rest), arena), publisher, arena);
+    buf_free(&rest);
+    return slip;
+}
+
+/* A message that is moved to one of its own destinations continues from there, so that stage does not run twice. */
+static enum err arrive_moved(struct command_context *ctx, struct bytes topic, struct queue_message *message)
+{
+    struct routing_slip_publisher publisher;
+    struct bytes *names;
+    size_t len;
+    TRY(message_move_arrive(ctx, message));
+    if (message->destinations.len == 0 || move_back_group(message).len > 0) {
+        return OK;
+    }
+    TRY(routing_slip_read(message->destinations, ctx->arena, &publisher, &names, &len));
+    const struct caller caller = {.account = publisher.account, .role = (enum role)publisher.role};
+    for (size_t i = 0; i < len; i++) {
+        if (bytes_eq(names[i], topic)) {
+            message->destinations = slip_after(names, len, i, &caller, ctx->arena);
+            break;
+        }
+    }
+    return OK;
+}
+
 static enum err take_in(struct command_context *ctx, const struct parcel *parcel)
 {
     struct appended appended;
     struct queue_message message;
     struct routing_slip_publisher publisher;
     struct bytes *names;
-    struct buf rest = {0};
     size_t len;
     TRY(queue_message_read(parcel->image, &message));
     TRY(routing_slip_read(message.destinations, ctx->arena, &publisher, &names, &len));
     struct caller caller = {.account = publisher.account, .role = (enum role)publisher.role};
-    if (len > 1) {
-        field_strings_begin(&rest, (uint32_t)(len - 1));
-        for (size_t i = 1; i < len; i++) {
-            field_strings_add(&rest, names[i]);
-        }
-        message.destinations = routing_slip_sign(routing_slip_make(buf_bytes(&rest), ctx->arena), &caller, ctx->arena);
-    } else {
-        message.destinations = BYTES_NONE;
-    }
-    buf_free(&rest);
-    TRY((message.flags & QUEUE_MESSAGE_MOVED) != 0 ? message_move_arrive(ctx, &message) : OK);
+    message.destinations = slip_after(names, len, 0, &caller, ctx->arena);
+    TRY((message.flags & QUEUE_MESSAGE_MOVED) != 0 ? arrive_moved(ctx, parcel->topic, &message) : OK);
     const struct append_request request = {.source = SOURCE_FORWARDED,
                                            .topic = parcel->topic,
                                            .publisher = caller,

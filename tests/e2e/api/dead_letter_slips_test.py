@@ -72,13 +72,45 @@ def test_the_slip_has_its_publishers_permissions(node, ada):
     assert "may not publish" in letter["last_error"] and line.second.receive() == []
 
 
-def test_a_move_to_another_topic_drops_the_slip(node, ada):
-    line, other = Pipeline(node, ada), Topic(ada)
-    line.publish()
-    line.end(line.first, "fail")
+def publish_for_a_move(line, has_died):
+    """Leaves a message with a slip in the topic that `move` empties."""
+    if has_died:
+        line.publish()
+        line.end(line.first, "fail")
+    else:
+        line.dead.publish("job", destinations=[line.second.name, line.third.name])
+
+
+@pytest.mark.parametrize("has_died", [True, False])
+@pytest.mark.parametrize("partitions", [1, 2])
+def test_a_move_to_another_topic_keeps_the_slip(node, ada, has_died, partitions):
+    line, other = Pipeline(node, ada), Topic(ada, partitions=partitions)
+    publish_for_a_move(line, has_died)
     line.move(to=other.name)
-    line.end(other)
     assert line.second.receive() == []
+    line.end(other)
+    line.end(line.second)
+    assert [job["body"] for job in line.third.receive(max=9)] == ["job"]
+
+
+@pytest.mark.parametrize("has_died", [True, False])
+@pytest.mark.parametrize("stage, published", [("second", [1, 1]), ("third", [0, 1])])
+def test_a_move_to_a_later_stage_continues_from_there(node, ada, has_died, stage, published):
+    line = Pipeline(node, ada)
+    publish_for_a_move(line, has_died)
+    line.move(to=getattr(line, stage).name)
+    line.end(getattr(line, stage))
+    assert [topic.get("")["published"] for topic in (line.second, line.third)] == published
+
+
+@pytest.mark.parametrize("has_died", [True, False])
+def test_a_refused_move_leaves_the_slip_as_it_was(node, ada, has_died):
+    line, full = Pipeline(node, ada), Topic(ada, max_messages=1)
+    full.publish("fills it")
+    publish_for_a_move(line, has_died)
+    line.move("failed", to=full.name)
+    line.end(line.dead)
+    assert len(line.second.receive()) == (0 if has_died else 1)
 
 
 @pytest.mark.parametrize("settings", [{}, {"retain_acked": False, "result_retention_ms": 3_600_000}],
