@@ -395,7 +395,7 @@ enum err account_change(struct command_context *ctx, const void *raw, struct rep
     const struct account before = account;
     if (FIELD_HAS(account_change_fields, in, struct account_change, role)) {
         FIELD_SET(account_fields, &account, struct account, role, in->role);
-        TRY(admins_note(ctx->rows, &account));
+        TRY(admins_note_change(ctx, &account));
     }
     /* An administrator's account is worth taking, even if it is empty. An invited one is meant for its mailbox. */
     if (account.role != before.role && !account.invited) {
@@ -459,7 +459,7 @@ enum err account_mark_deleted_silently(struct command_context *ctx, const void *
     }
     TRY(credentials_end_local(ctx, &(struct credential_change){ON_DELETE, &account}));
     FIELD_SET(account_fields, &account, struct account, deleted, true);
-    TRY(admins_note(ctx->rows, &account));
+    TRY(admins_note_change(ctx, &account));
     err = store(ctx, &account, &packed);
     if (err == OK) {
         reply_struct(reply, account_fields, &account);

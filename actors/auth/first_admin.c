@@ -2,6 +2,7 @@
 
 #include "actors/auth/limits.h"
 #include "actors/auth/login.h"
+#include "actors/features.h"
 #include "node/base/endian.h"
 #include "node/base/limits.h"
 #include "node/base/text.h"
@@ -29,6 +30,24 @@ enum err admins_note(struct rows *rows, const struct account *account)
     }
     enum err err = rows_del(rows, TABLE_ADMIN, id_bytes(&account->id));
     return err == ERR_NOT_FOUND ? OK : err;
+}
+
+#define LOSS_KEY BYTES_LIT("last")
+
+enum err admins_note_change(struct command_context *ctx, const struct account *account)
+{
+    if (ctx->known >= RECOVERY_RULES_SINCE && !is_admin(account)) {
+        struct bytes listed;
+        uint8_t now_ms[sizeof(uint64_t)];
+        put_be(now_ms, sizeof now_ms, (uint64_t)ctx->now_ms);
+        enum err err = rows_get(ctx->rows, TABLE_ADMIN, id_bytes(&account->id), &listed);
+        if (err == ERR_NOT_FOUND) {
+            return OK;
+        }
+        TRY(err);
+        TRY(rows_put(ctx->rows, TABLE_ADMIN_LOSS, LOSS_KEY, bytes_of(now_ms, sizeof now_ms)));
+    }
+    return admins_note(ctx->rows, account);
 }
 
 static enum err each_account(struct rows *rows, bool repairs, uint64_t *out_admins)
@@ -106,28 +125,54 @@ static bool is_ours(struct procedure *p, const struct first_admin_token *token)
     return ours;
 }
 
-static enum err link_read(struct procedure *p)
+/* Finds when the request's link was made. Errors: ERR_INVALID_LINK. */
+static enum err link_parse(struct procedure *p, int64_t *out_made_ms)
 {
     const struct first_admin_in *in = p->in;
     struct first_admin_token token;
     size_t len;
     _Static_assert(sizeof token == 8 + PROCEDURE_DERIVED_BYTES, "a token has no padding");
     if (!text_base64url_decode(in->token, (uint8_t *)&token, sizeof token, &len) || len != sizeof token ||
-        !is_ours(p, &token) || (int64_t)key_u64(bytes_of(token.until_ms, sizeof token.until_ms)) < p->now_ms) {
+        !is_ours(p, &token)) {
         return ERR_INVALID_LINK;
     }
+    const int64_t until_ms = (int64_t)key_u64(bytes_of(token.until_ms, sizeof token.until_ms));
+    TRY(until_ms < p->now_ms ? ERR_INVALID_LINK : OK);
+    *out_made_ms = until_ms - FIRST_ADMIN_LINK_MS;
+    return OK;
+}
+
+static enum err link_read(struct procedure *p)
+{
+    int64_t made_ms;
+    TRY(link_parse(p, &made_ms));
     procedure_read(p, PROCEDURE_ALL_PARTITIONS);
     return OK;
+}
+
+/* Errors: ERR_INVALID_LINK, the partition has an administrator, or has had one since that time. */
+static enum err check_no_admin_since(struct rows *rows, int64_t since_ms)
+{
+    struct bytes lost_ms;
+    bool found;
+    TRY(first_admin_find(rows, &found));
+    TRY(found ? ERR_INVALID_LINK : OK);
+    enum err err = rows_get(rows, TABLE_ADMIN_LOSS, LOSS_KEY, &lost_ms);
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    TRY(lost_ms.len == sizeof(uint64_t) ? OK : ERR_CORRUPT);
+    return (int64_t)key_u64(lost_ms) >= since_ms ? ERR_INVALID_LINK : OK;
 }
 
 static enum err link_use(struct procedure *p)
 {
     const struct first_admin_in *in = p->in;
     struct login_state *st = p->state;
+    int64_t made_ms;
+    TRY(link_parse(p, &made_ms));
     for (unsigned partition = 1; partition <= p->partitions; partition++) {
-        bool found;
-        TRY(first_admin_find(procedure_rows(p, partition), &found));
-        TRY(found ? ERR_INVALID_LINK : OK);
+        TRY(check_no_admin_since(procedure_rows(p, partition), made_ms));
     }
     struct signup_in *signup = arena_zalloc(p->arena, sizeof *signup);
     FIELD_SET(signup_fields, signup, struct signup_in, username, in->username);

@@ -1,6 +1,7 @@
 /* Declares the tables of accounts. */
 #include "actors/auth/auth.h"
 #include "actors/auth/claim.h"
+#include "actors/auth/first_admin.h"
 #include "actors/auth/invite.h"
 #include "actors/auth/names.h"
 #include "actors/auth/revoke_delegations.h"
@@ -47,6 +48,7 @@ const struct table auth_tables[] = {
     {TABLE_DELETING, "deleting_accounts", true, .follows = TABLE_ACCOUNT},
     {TABLE_ALIAS, "aliases", true, .follows = TABLE_ACCOUNT},
     {TABLE_ADMIN, "administrators", false, .follows = TABLE_ACCOUNT, .parent = {KEY_PARENT(ACCOUNT, 0)}},
+    {TABLE_ADMIN_LOSS, "administrator_losses", false, .bound = "one row"},
     {TABLE_SECOND_FACTOR, "second_factors", true, .follows = TABLE_ACCOUNT, .parent = {KEY_PARENT(ACCOUNT, 0)}},
     {TABLE_APP_PASSWORD, "app_passwords", true, .bound = "LIMIT_APP_PASSWORDS of an account",
      .parent = {KEY_PARENT(ACCOUNT, 0)}, .acts = &app_passwords},

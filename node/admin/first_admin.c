@@ -11,7 +11,7 @@
 #include "node/peers/peers.h"
 #include "node/time/stamp.h"
 
-enum { GOOD_MS = 3600 * 1000, RETRY_MS = 5000 };
+enum { RETRY_MS = 5000 };
 
 /* The search for an administrator in all partitions. It belongs to the first worker. */
 struct admin_search {
@@ -61,7 +61,7 @@ static bool add_link(struct node_worker *worker, struct buf *out)
     struct node *node = worker->node;
     struct first_admin_token token;
     uint8_t room[FIRST_ADMIN_SIGNED];
-    put_be(token.until_ms, sizeof token.until_ms, (uint64_t)(stamp_now(node).now_ms + GOOD_MS));
+    put_be(token.until_ms, sizeof token.until_ms, (uint64_t)(stamp_now(node).now_ms + FIRST_ADMIN_LINK_MS));
     if (sealed_secrets(node)->len == 0 ||
         !seals_derive(sealed_seals(node), 0, first_admin_signed(&token, room), token.signature)) {
         return false; /* a cluster on one machine without a secret: anybody could make a link */
@@ -87,7 +87,7 @@ static void on_searched(struct row_task *task, enum err err)
     const struct admin_search *search = container_of(task, struct admin_search, task);
     struct node_worker *worker = search->worker;
     struct buf link = {0};
-    worker->admin_due_ms = worker->worker.now_ms + (err == OK ? GOOD_MS : RETRY_MS);
+    worker->admin_due_ms = worker->worker.now_ms + (err == OK ? FIRST_ADMIN_LINK_MS : RETRY_MS);
     if (err == OK && !search->is_found && add_link(worker, &link)) {
         log_text(worker->node->log, LOG_WARN, FIRST_ADMIN_MESSAGE, "%.*s", (int)link.len, (const char *)link.ptr);
     }

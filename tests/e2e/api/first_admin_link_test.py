@@ -1,30 +1,43 @@
-"""Where the first administrator's link works a second time, as docs/operations/install.md says."""
+"""A link for the first administrator stays void when the cluster loses its administrators."""
 import contextlib
 import re
 
-from accounts import PASSWORD
+import pytest
+from accounts import PASSWORD, administrator
 from harness import Node, wait
 from harness.client import expect, ok
 from harness.hooks import advance
 
 
-def test_a_used_link_works_wherever_there_is_no_administrator(tmp_path):
-    def use(node, name):
-        body = {"token": token, "username": name, "email": name + "@example.org", "password": PASSWORD}
-        return node.client().post("/v1/auth/administrator", body)
+def tokens(node):
+    return re.findall(r"/administrator#([\w-]+)", node.log_text())
+
+
+def use(node, token, name):
+    body = {"token": token, "username": name, "email": name + "@example.org", "password": PASSWORD}
+    return node.client().post("/v1/auth/administrator", body)
+
+
+@pytest.mark.parametrize("is_used, end", [(True, "demotion"), (True, "deletion"), (False, "demotion")])
+def test_only_a_new_link_replaces_the_last_administrator(tmp_path, is_used, end):
     (tmp_path / "secret").touch(0o600)
     (tmp_path / "secret").write_text("ab" * 32 + "\n")
-    flags = "--partitions", "1", "--secret-file", str(tmp_path / "secret")
-    with contextlib.closing(Node(*flags)) as node, contextlib.closing(Node(*flags)) as other:
+    with contextlib.closing(Node("--partitions", "2", "--secret-file", str(tmp_path / "secret"))) as node:
         node.start()
-        token = wait("the log has a link", lambda: re.search(r"/administrator#([\w-]+)", node.log_text()))[1]
-        expect(use(node, "ada"), 201)
-        assert use(node, "bob").code == "invalid_link"
-        ok(node.login("ada").patch("/v1/users/ada", {"role": "user"}))
-        expect(use(node, "bob"), 201)
-        ok(node.login("bob").post("/v1/users/me/deletion", {"password": PASSWORD}))
-        expect(use(node, "cy"), 201)
-        expect(use(other.start(), "dee"), 201)
-        ok(node.login("cy").patch("/v1/users/cy", {"role": "user"}))
-        advance(node, hours=1, seconds=1)
-        assert use(node, "eve").code == "invalid_link"
+        old, = wait("the log has a link", lambda: tokens(node))
+        if is_used:
+            expect(use(node, old, "root"), 201)
+        else:
+            administrator(node)
+        assert use(node, old, "eve").code == "invalid_link"
+        if end == "demotion":
+            ok(node.login("root").patch("/v1/users/root", {"role": "user"}))
+        else:
+            ok(node.login("root").post("/v1/users/me/deletion", {"password": PASSWORD}))
+        assert use(node, old, "eve").code == "invalid_link"
+        advance(node, seconds=1)
+        node.stop()
+        node.start()
+        new, = wait("the log has a new link", lambda: set(tokens(node)) - {old})
+        assert use(node, old, "eve").code == "invalid_link"
+        assert expect(use(node, new, "bob"), 201)["user"]["role"] == "admin"
