@@ -92,6 +92,25 @@ def test_a_publish_uses_the_new_settings(cluster, owner, before, after, body, co
 
 
 @back_to_back()
+@pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (3, 2)])
+@pytest.mark.needs("time")
+def test_a_publish_uses_the_partitions_of_a_recreated_topic(cluster, owner, before, after):
+    def partitions_of_keys(client):
+        ids = expect(client.post(path + "/messages", {"messages": messages}), 201)["ids"]
+        return [each.partition("-")[0] for each in ids]
+    messages = [{"body": "job", "key": f"k{number}"} for number in range(12)]
+    for at in range(3):
+        path, creator = f"/v1/topics/recreated{next(numbers)}", cluster.at(at, owner)
+        ok(creator.put(path, {"partitions": before}))
+        settle(cluster)
+        ok(creator.delete(path))
+        ok(creator.put(path, {"partitions": after}))
+        at_once = partitions_of_keys(cluster.at((at + 1) % 3, owner))
+        settle(cluster)
+        assert at_once == partitions_of_keys(creator) and len(set(at_once)) == after
+
+
+@back_to_back()
 @pytest.mark.needs("time")
 def test_the_facades_use_the_new_settings(cluster, owner):
     key, large = sqs.signing_key(owner), "x" * 2000
