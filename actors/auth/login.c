@@ -116,6 +116,13 @@ static bool has_second_name(const struct login_state *st)
     return st->identity != NULL || has_email_name(st);
 }
 
+static enum err check_deliverable(struct procedure *p, struct bytes email)
+{
+    return mail_can_reach(email)
+               ? OK
+               : reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
+}
+
 /* An invitation, and an address that is only wanted, are useless unless their link arrives. */
 static enum err check_link_arrives(struct procedure *p, const struct signup_in *in)
 {
@@ -123,9 +130,7 @@ static enum err check_link_arrives(struct procedure *p, const struct signup_in *
         return reply_invalid(p->reply, "/new_account", "no_email_delivery",
                              "This server sends no email, so a new account cannot verify the address");
     }
-    if (!mail_can_reach(in->email)) {
-        return reply_invalid(p->reply, "/email", "not_an_email", "Use an email address such as ada@example.org");
-    }
+    TRY(check_deliverable(p, in->email));
     return CLUSTER_KNOWS(p->known, INVITED_SINCE) ? OK : ERR_UPGRADING;
 }
 
@@ -145,6 +150,7 @@ static enum err signup_check(struct procedure *p)
                              "An email address needs one @ with text on both sides, and no invisible characters");
     }
     TRY(in->new_account || st->sends_invitation ? check_link_arrives(p, in) : OK);
+    TRY(has_email_name(st) ? check_deliverable(p, in->email) : OK);
     st->is_invited = p->signup == SIGNUP_INVITE && !st->first_admin && p->caller.role != ROLE_ADMIN;
     return st->is_invited ? invite_read(p, in->invitation, &st->invited) : OK;
 }

@@ -190,7 +190,8 @@ class Accounts(NodeTest):
         self.expect(signup("gwen the first", "first@example.org"), 201)
         self.expect(signup("gwen\u3164the\uffa0first"), 409, "username_taken")  # shown as blanks
         self.expect(signup("gwen2", "gwen\u2800@example.org"), 422, "invalid_fields")
-        self.expect(signup("gwen2", "GWEN\uff20example.org"), 409, "email_taken")
+        self.expect(signup("gwen2", "GWEN\uff20example.org"), 422, "invalid_fields")  # no email would arrive
+        self.expect(signup("gwen2", "\uff27WEN@example.org"), 409, "email_taken")
         for i, name in enumerate(("\u0433\u0432\u0435\u043d", "\u4e9a\u8fbe", "\u0639\u062f\u0629", "gwen the second")):
             self.expect(signup(name, "gwen-%d@example.org" % i), 201)
         self.expect(self.node.client().post("/v1/auth/login", {"login": "gwen\uff20example.org", "password": "correct horse"}), 200)

@@ -163,10 +163,10 @@ def test_a_mistyped_address_is_corrected_and_verified_and_the_only_administrator
 
         page.open("about:blank")
         page.open_as_stranger(origin)
-        page.fill(username="ada", email="ada@example,org", password=PASSWORD)
+        page.fill(username="ada", email="ada@exmple.org", password=PASSWORD)
         page.push("", "form button")
         page.has(".door .lead", "Verify your email address")
-        page.has(".card", "cannot be delivered")
+        page.has(".card", "ada@exmple.org")
         page.push("Change")
         page.fill(email="ada@example.org", password=PASSWORD)
         page.push("Save")

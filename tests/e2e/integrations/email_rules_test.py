@@ -10,6 +10,7 @@ from harness.cli import belfry
 from harness.client import expect, ok
 from harness.hooks import advance, settle
 from mail_server import MailServer, token
+from releases import release_binary
 from shared_fixtures import closing_fixture
 
 RESEND = "/v1/users/me/email/verification"
@@ -108,12 +109,26 @@ def test_an_email_that_replaces_a_waiting_one_is_not_counted_again(node, smtp, r
     assert tickets and tickets == {row.key for row in audit.read_rows(node) if row.table == "mail_tickets"}
 
 
-@pytest.mark.parametrize("name, address", [("comma", "eve@example,org"), ("dot", "eve@example.org.")])
-def test_an_email_to_an_unusable_address_is_listed_as_abandoned(node, root, name, address):
-    account = ok(sign_up(node, name, address).get("/v1/users/me"))["id"]
-    drain(root)
-    mail, = [mail for mail in root.items("/v1/mails") if mail["account"] == account]
-    assert "not a valid email address" in mail["failure"]
+@pytest.mark.parametrize("address", ["eve@example,org", "eve@example.org.", "eve..e@example.org", "<eve@example.org>"])
+@pytest.mark.parametrize("path", ["/v1/auth/signup", "/v1/users"])
+def test_a_new_account_needs_a_usable_address(node, root, path, address):
+    client = root if path == "/v1/users" else node.client()
+    error, = expect(client.post(path, {"username": "eve", "email": address, "password": PASSWORD}), 422)["errors"]
+    assert (error["pointer"], error["code"]) == ("/email", "not_an_email")
+
+
+@pytest.mark.needs("history")
+def test_an_older_unusable_address_signs_in_and_its_email_is_listed_as_abandoned(smtp):
+    with contextlib.closing(Node("--partitions", "1")) as node:
+        current, node.binary = node.binary, release_binary("0.8.0")
+        administrator(node.start())
+        sign_up(node, "eve", "eve@example,org")
+        node.stop()
+        node.binary = current
+        root = node.start(*smtp.flags).login("root")
+        ok(node.login("eve@example,org").post(RESEND))
+        mail, = wait("it is abandoned", lambda: [mail for mail in root.items("/v1/mails") if "failure" in mail])
+        assert "not a valid email address" in mail["failure"]
 
 
 def test_an_unchanged_address_stays_verified(node, smtp, root):

@@ -2,7 +2,7 @@
 import { html, useEffect, useState } from "../preact.js"
 import { ENDED, LEFT, call, enter } from "../net/api.js"
 import { Bell } from "../ui/icons.js"
-import { Field, complain, isDeliverable, tell, useOptions, useSubmit } from "../ui/parts.js"
+import { Field, complain, isDeliverable, useOptions, useSubmit } from "../ui/parts.js"
 import { Providers, useProviders } from "./providers.js"
 import { go, route } from "../ui/route.js"
 import { explain, explainField, explainRest, knows, say } from "../words.js"
@@ -18,7 +18,7 @@ const NEEDS_CODE = ["second_factor_required", "invalid_code"]
  * refuse next, as far as that is plain to see. */
 const slipsOf = ({ username, email }) => [
   /[@/]|^ | $|  /.test(username) && { pointer: "/username", code: "not_a_username" },
-  email && !/^[^@ ]+@[^@ ]+$/.test(email) && { pointer: "/email", code: "not_an_email" },
+  email && !isDeliverable(email) && { pointer: "/email", code: "not_an_email" },
 ].filter(Boolean)
 
 /** A sign-up with an address needs no username. */
@@ -27,7 +27,6 @@ const bodyOf = ({ email, username, new_account, ...rest }) => !email ? { ...rest
 
 function useForm(action, slips = () => []) {
   const [busy, problem, submit] = useSubmit(({ email, ldap, ...fields }) => enter(ldap ? "ldap" : action, bodyOf({ ...fields, email }))
-    .then(() => email && !isDeliverable(email) && tell(say("undeliverable")))
     .catch(refusal => { throw Object.assign(refusal, { next: { errors: slips({ ...fields, email }) } }) }))
   const wrong = name => explainField(problem, name) ?? (problem && FIELD_OF[problem.code] === name ? explain(problem) : explainField(problem?.next, name))
   const general = problem && !FIELD_OF[problem.code] && problem.code !== "second_factor_required" && explainRest(problem, FIELDS)
