@@ -578,7 +578,7 @@ static const struct op ops[] = {
      .reduce = align_reduce, .has_follow_ups = true, .since = TOPIC_VERSIONS_SINCE},
     {QUEUE_ALIGN, OP_PROCEDURE, .name = "align_topic", .state_size = sizeof(struct align_state), .steps = align_steps,
      .since = TOPIC_VERSIONS_SINCE},
-    {QUEUE_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(no_input_fields, no_input),
+    {QUEUE_DO_DELETE, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_delete", IN(topic_deletion_fields, topic_deletion),
      .etag = topic_tag, .reduce = delete_topic_reduce, .has_follow_ups = true},
     {QUEUE_DO_SEAL, OP_COMMAND, .flags = OP_WHEN_FULL, .name = "do_seal", IN(withdrawal_seal_fields, withdrawal_seal),
      .reduce = withdrawal_seal_reduce, .completion = COMPLETION_HARMLESS, .since = GIFT_IN_USE_SINCE},

@@ -300,10 +300,12 @@ struct put_topic {
 extern const struct field put_topic_fields[];
 enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *out);
 enum err put_topic_reduce(struct command_context *ctx, const void *in, struct reply *reply);
-struct no_input {
+/* DO_DELETE. */
+struct topic_deletion {
     struct fieldset set;
+    int64_t if_published; /* erase_condition.h */
 };
-extern const struct field no_input_fields[];
+extern const struct field topic_deletion_fields[];
 /* Who has to do with the topic finds it under the account. */
 enum err topic_index_users(struct rows *rows, const struct topic *topic, bool add) MUST_USE;
 enum err delete_topic_reduce(struct command_context *ctx, const void *in, struct reply *reply);
@@ -314,6 +316,8 @@ struct dead_ask {
     struct fieldset set;
     struct bytes group, ids;
     int64_t verb, max;
+    int64_t if_died; /* erase_condition.h */
+    bool by_number;  /* `ids` has numbers, which need no lookup */
 };
 struct dead_done {
     struct fieldset set;
@@ -338,6 +342,7 @@ struct queue_group_ask {
     struct fieldset set;
     struct bytes group;
     int64_t verb, at;
+    int64_t if_published; /* erase_condition.h */
 };
 extern const struct field queue_group_ask_fields[];
 enum err queue_group_reduce(struct command_context *ctx, const void *in, struct reply *reply);

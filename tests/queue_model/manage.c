@@ -168,7 +168,7 @@ void step_put(struct world *world, int t)
 
 void step_delete(struct world *world, int t)
 {
-    static const struct no_input none;
+    static const struct topic_deletion none;
     struct reply reply = {0};
     struct topic settings = {0};
     int caller = some_caller(world);

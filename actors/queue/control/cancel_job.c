@@ -171,7 +171,8 @@ static enum err cancel_others(struct queue *queue, uint64_t id, struct name_swee
     uint8_t digest[UNIQUE_DIGEST_BYTES];
     struct unique_holder holder;
     uint64_t other;
-    enum err err = unique_name_find(queue, id, digest);
+    bool is_earlier;
+    enum err err = unique_name_find(queue, id, digest, &is_earlier);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
@@ -183,8 +184,8 @@ static enum err cancel_others(struct queue *queue, uint64_t id, struct name_swee
         TRY(other != id ? cancel_other(queue, other, true, sweep) : OK);
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
-    err = unique_holder_find(queue, digest, &holder);
-    if (err == OK && holder.id != id) {
+    err = is_earlier ? unique_holder_find(queue, digest, &holder) : ERR_NOT_FOUND; /* else the job is the holder */
+    if (err == OK) {
         return cancel_other(queue, holder.id, false, sweep);
     }
     return err == ERR_NOT_FOUND ? OK : err;

@@ -4,6 +4,7 @@
 #include "actors/features.h"
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/reducers/job_record.h"
+#include "actors/queue/reducers/manage.h"
 #include "actors/queue/reducers/routing_slip.h"
 #include "actors/queue/rows/request_record.h"
 
@@ -292,10 +293,7 @@ static enum err begin_once(struct queue *queue, struct purge_request request, st
         PROGRESS_SET(out, is_repeat, true);
         return resume(queue, request.id, TAKE_OVER_MS, out);
     }
-    if (FIELD_HAS(purge_request_fields, &request, struct purge_request, if_published) &&
-        (uint64_t)request.if_published != queue->state.published) {
-        return ERR_PRECONDITION_FAILED;
-    }
+    TRY(QUEUE_CHECK_PUBLISHED(queue, purge_request_fields, &request, struct purge_request));
     if (request.tenant.len > 0) {
         TRY(request_record_check_room(queue, ROW_PURGE));
         request.id = TENANT_PURGE_BIT | (int64_t)queue->ctx->version;

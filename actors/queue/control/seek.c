@@ -5,6 +5,7 @@
 #include "actors/queue/control/control.h"
 #include "actors/queue/copies/copy.h"
 #include "actors/queue/reducers/batched_erasure.h"
+#include "actors/queue/reducers/manage.h"
 #include "actors/queue/reducers/seek_leases.h"
 #include "actors/queue/rows/request_record.h"
 
@@ -16,12 +17,8 @@ static enum err refuse_gap(struct queue *queue)
 }
 
 const struct field seek_request_fields[] = {
-    FIELD_OBJECT(1, seek_request, ask, queue_group_ask_fields, 0),
-    FIELD_BLOB(2, seek_request, key, DIGEST_BYTES),
-    FIELD_BOOL(3, seek_request, is_trial, 0),
-    FIELD_BOOL(4, seek_request, is_refused, 0),
-    {FIELD_AT(TYPE_INT, 5, seek_request, if_published, 0), .max = INT64_MAX, .since = KEEP_SINCE},
-    FIELDS_END};
+    FIELD_OBJECT(1, seek_request, ask, queue_group_ask_fields, 0), FIELD_BLOB(2, seek_request, key, DIGEST_BYTES),
+    FIELD_BOOL(3, seek_request, is_trial, 0), FIELD_BOOL(4, seek_request, is_refused, 0), FIELDS_END};
 const struct field seek_result_fields[] = {FIELD_BOOL(1, seek_result, is_repeat, 0), FIELDS_END};
 
 /* Places rise with dates: the first message that became available at that date or later. If dates were set back, a date
@@ -118,10 +115,7 @@ static enum err seek_everywhere(struct queue *queue, const struct seek_request *
 {
     struct queue_group *group;
     TRY(queue_group_named(queue, in->ask.group, &group));
-    if (FIELD_HAS(seek_request_fields, in, struct seek_request, if_published) &&
-        (uint64_t)in->if_published != queue->state.published) {
-        return ERR_PRECONDITION_FAILED;
-    }
+    TRY(QUEUE_CHECK_PUBLISHED(queue, queue_group_ask_fields, &in->ask, struct queue_group_ask));
     TRY(in->is_refused ? refuse_gap(queue) : group_seek(queue, group, &in->ask));
     if (topic_sends_copies(queue->ctx, &queue->topic)) {
         TRY(queue_group_named(queue, in->ask.group, &group));

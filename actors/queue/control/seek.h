@@ -12,10 +12,9 @@ enum err group_seek(struct queue *queue, struct queue_group *group, const struct
 struct seek_request {
     struct fieldset set;
     struct queue_group_ask ask;
-    struct bytes key;     /* the digest of an Idempotency-Key and the position */
-    bool is_trial;        /* it changes nothing */
-    bool is_refused;      /* a trial has failed: ERR_CONFLICT, unless the request is a repeat */
-    int64_t if_published; /* erase_condition.h */
+    struct bytes key; /* the digest of an Idempotency-Key and the position */
+    bool is_trial;    /* it changes nothing */
+    bool is_refused;  /* a trial has failed: ERR_CONFLICT, unless the request is a repeat */
 };
 struct seek_result {
     struct fieldset set;

@@ -27,7 +27,7 @@ struct client {
     struct erase_condition condition;
     struct queue_group_ask ask;
     struct topic_sync sync;
-    struct no_input none;
+    struct topic_deletion deletion;
     int64_t count, left;
     struct topic_out out;
     uint64_t at;     /* where a list goes on */

@@ -16,7 +16,7 @@ void erase_condition_read(struct procedure *p, enum erase_total total, int64_t v
 }
 
 /* Errors: ERR_NOT_FOUND. */
-static enum err add_shard(struct procedure *p, struct rows *rows, int64_t *sum)
+static enum err find_share(struct procedure *p, struct rows *rows, int64_t *out)
 {
     const struct client *st = p->state;
     const struct bytes group =
@@ -30,23 +30,28 @@ static enum err add_shard(struct procedure *p, struct rows *rows, int64_t *sum)
     TRY(topic_find(rows, st->handle.name, &topic));
     if (st->condition.total == ERASE_IF_PUBLISHED) {
         TRY(topic_state_find(rows, (uint64_t)topic.tid, &counts, &name));
-        *sum += (int64_t)counts.published;
+        *out = (int64_t)counts.published;
         return OK;
     }
     TRY(queue_group_find_gid(rows, (uint64_t)topic.tid, group, &gid));
     TRY(queue_group_find(rows, (uint64_t)topic.tid, gid, &state, &name));
-    *sum += (int64_t)state.died;
+    *out = (int64_t)state.died;
     return OK;
 }
 
 enum err erase_condition_check(struct procedure *p)
 {
-    const struct client *st = p->state;
+    struct client *st = p->state;
     int64_t sum = 0;
     bool exists = false;
-    for (unsigned shard = 0; shard < st->handle.shards && st->condition.total != ERASE_ALWAYS; shard++) {
-        enum err err = add_shard(p, procedure_rows(p, client_partition(p, shard)), &sum);
+    if (st->condition.total == ERASE_ALWAYS) {
+        return OK;
+    }
+    st->condition.shares = arena_zalloc(p->arena, st->handle.shards * sizeof *st->condition.shares);
+    for (unsigned shard = 0; shard < st->handle.shards; shard++) {
+        enum err err = find_share(p, procedure_rows(p, client_partition(p, shard)), &st->condition.shares[shard]);
         TRY(err == ERR_NOT_FOUND ? OK : err);
+        sum += st->condition.shares[shard];
         exists |= err == OK;
     }
     if (!exists || sum == st->condition.value) { /* the command says what is missing */
@@ -57,8 +62,18 @@ enum err erase_condition_check(struct procedure *p)
                        (long long)st->condition.value);
 }
 
-bool erase_condition_is_for_command(const struct procedure *p)
+bool erase_condition_of_shard(const struct procedure *p, unsigned shard, int64_t *out)
 {
     const struct client *st = p->state;
-    return st->condition.total != ERASE_ALWAYS && st->handle.shards == 1 && CLUSTER_KNOWS(p->known, KEEP_SINCE);
+    if (st->condition.total == ERASE_ALWAYS || !CLUSTER_KNOWS(p->known, KEEP_SINCE)) {
+        return false;
+    }
+    *out = st->condition.shares[shard];
+    return true;
+}
+
+bool erase_condition_of_topic(const struct procedure *p, int64_t *out)
+{
+    const struct client *st = p->state;
+    return st->handle.shards == 1 && erase_condition_of_shard(p, 0, out);
 }

@@ -3,8 +3,11 @@
  * Whoever counts jobs and then erases them does not mean those that came in between. A count of unfinished jobs cannot
  * show them, since others finish meanwhile. So the request names a total that only grows, and is refused if that total
  * is another by now. It is read behind a barrier before the first command: a job that was acknowledged before the
- * request arrived is never erased uncounted. In a topic with one partition, the command of a purge or a seek
- * compares the total again, so that also holds for a concurrent publish. */
+ * request arrived is never erased uncounted.
+ *
+ * A command that erases in one partition also carries that partition's share of the total, and its reducer compares
+ * it. So a job that arrives meanwhile is safe too. A command that the home copies to other partitions (copies/copy.h)
+ * cannot do that: they must all apply it, or none. */
 #ifndef BELFRY_ACTORS_QUEUE_ERASE_CONDITION_H
 #define BELFRY_ACTORS_QUEUE_ERASE_CONDITION_H
 
@@ -14,6 +17,7 @@ enum erase_total { ERASE_ALWAYS, ERASE_IF_PUBLISHED, ERASE_IF_DIED };
 struct erase_condition {
     enum erase_total total;
     int64_t value;
+    int64_t *shares; /* by shard, once it is checked */
 };
 
 /* Both need a struct client with its topic as the state. The first keeps the condition, and ends its step. */
@@ -23,7 +27,9 @@ void erase_condition_read(struct procedure *p, enum erase_total total, int64_t v
                          ((const type *)(p)->in)->member)
 /* In a later step. For ERASE_IF_DIED the input begins like struct queue_group_in. Errors: ERR_PRECONDITION_FAILED. */
 enum err erase_condition_check(struct procedure *p) MUST_USE;
-/* Whether the command can and must carry the condition. */
-bool erase_condition_is_for_command(const struct procedure *p);
+/* After that: whether a command that erases only in this shard carries a condition, and its value. */
+bool erase_condition_of_shard(const struct procedure *p, unsigned shard, int64_t *out);
+/* The same for a command that erases in all shards. */
+bool erase_condition_of_topic(const struct procedure *p, int64_t *out);
 
 #endif

@@ -32,9 +32,6 @@ static enum err send_seek(struct procedure *p, bool is_refused)
     } else if (in->idempotency.use != PUBLISH_KEY_NONE) {
         SEEK_SET(key, digest_bytes(&in->idempotency.key));
     }
-    if (erase_condition_is_for_command(p)) {
-        SEEK_SET(if_published, in->if_published);
-    }
     if (is_refused) {
         SEEK_SET(is_refused, true);
     }
@@ -132,8 +129,12 @@ static enum err begin(struct procedure *p, enum queue_group_verb verb, int64_t a
 {
     const struct queue_group_in *in = p->in;
     struct client *st = p->state;
+    int64_t published;
     TRY(client_require_all(p, st->handle.shards));
     TRY(erase_condition_check(p));
+    if (erase_condition_of_topic(p, &published)) {
+        ASK(if_published, published);
+    }
     ASK(group, in->group);
     ASK(verb, (int64_t)verb);
     ASK(at, at);

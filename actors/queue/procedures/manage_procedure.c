@@ -438,8 +438,12 @@ static enum err delete_read(struct procedure *p)
 /* A withdrawal that is bound to fail seals nothing, so it cannot disturb the topic's users. */
 static enum err delete_check(struct procedure *p)
 {
-    const struct client *st = p->state;
+    struct client *st = p->state;
+    int64_t published;
     TRY(erase_condition_check(p));
+    if (erase_condition_of_topic(p, &published)) {
+        FIELD_SET(topic_deletion_fields, &st->deletion, struct topic_deletion, if_published, published);
+    }
     for (unsigned shard = 0; shard < st->handle.shards && withdraws_wide_topic(p); shard++) {
         struct rows *rows = procedure_rows(p, client_partition(p, shard));
         struct topic topic;
@@ -455,7 +459,7 @@ static enum err delete_check(struct procedure *p)
             return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
         }
     }
-    procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none);
+    procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->deletion);
     return OK;
 }
 
@@ -505,7 +509,7 @@ static enum err delete_unseal(struct procedure *p)
 static enum err delete_send(struct procedure *p)
 {
     const struct client *st = p->state;
-    procedure_command(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->none, true);
+    procedure_command(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->deletion, true);
     return OK;
 }
 
@@ -520,6 +524,8 @@ const struct step delete_topic_steps[] = {{"find", client_find_fresh, false},
                                           {0}};
 
 /* ---- dead letters ---- */
+
+enum { REDRIVE_IDS_STEP = 64 }; /* in one command: each may name a large message */
 
 #define DEAD(member, value) FIELD_SET(dead_ask_fields, &st->dead, struct dead_ask, member, value)
 
@@ -585,6 +591,11 @@ static enum err redrive_send(struct procedure *p)
 
 static enum err purge_send(struct procedure *p)
 {
+    struct client *st = p->state;
+    int64_t died;
+    if (erase_condition_of_shard(p, st->shard, &died)) {
+        DEAD(if_died, died);
+    }
     return dead_send(p, DEAD_PURGE, LIMIT_QUEUE_DUE_MOVES);
 }
 
@@ -620,6 +631,12 @@ static enum err redrive_sent(struct procedure *p)
 
 static enum err purge_sent(struct procedure *p)
 {
+    const struct client *st = p->state;
+    if (p->err == ERR_PRECONDITION_FAILED) {
+        return reply_limit(p->reply, p->arena, p->err,
+                           "A job has died meanwhile: count again. %lld of the counted dead letters are deleted",
+                           (long long)st->count);
+    }
     return dead_sent(p, true, INT64_MAX);
 }
 

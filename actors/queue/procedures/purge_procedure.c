@@ -37,9 +37,13 @@ static enum err begin_for_tenant(struct procedure *p)
 {
     const struct purge_in *in = p->in;
     struct purge_state *st = p->state;
+    int64_t published;
     st->client.shard = topic_shard_of_tenant(&st->client.handle.topic, in->tenant);
     TRY(topic_require(p, &st->client.handle, st->client.shard));
     REQUEST_SET(tenant, in->tenant);
+    if (erase_condition_of_shard(p, st->client.shard, &published)) {
+        REQUEST_SET(if_published, published);
+    }
     if (in->idempotency.use != PUBLISH_KEY_NONE) {
         const struct digest key = digest_of(digest_bytes(&in->idempotency.key), in->tenant);
         REQUEST_SET(key, arena_copy(p->arena, digest_bytes(&key)));
@@ -59,12 +63,13 @@ static enum err begin(struct procedure *p)
 {
     const struct purge_in *in = p->in;
     struct purge_state *st = p->state;
+    int64_t published;
     TRY(erase_condition_check(p));
-    if (erase_condition_is_for_command(p)) {
-        REQUEST_SET(if_published, in->if_published);
-    }
     if (in->tenant.len > 0) {
         return begin_for_tenant(p);
+    }
+    if (erase_condition_of_topic(p, &published)) {
+        REQUEST_SET(if_published, published);
     }
     TRY(client_require_all(p, st->client.handle.shards));
     if (in->group.len > 0) {

@@ -8,8 +8,10 @@
 
 #include <sys/param.h>
 
+#include "actors/features.h"
 #include "actors/queue/inspection/inspect.h"
 #include "actors/queue/tenants/subqueue.h"
+#include "actors/window.h"
 
 enum { STEP_BEGIN, STEP_READ, STEP_SCAN, STEP_SEND, STEP_SENT };
 #define SCAN_END UINT64_MAX /* in client.at */
@@ -109,7 +111,11 @@ static enum err send_or_respond(struct procedure *p)
     const struct redrive_in *in = p->in;
     struct client *st = p->state;
     if (st->item.len > 0) {
-        const size_t len = MIN(st->item.len, REDRIVE_IDS_STEP * sizeof(uint64_t));
+        if (CLUSTER_KNOWS(p->known, KEEP_SINCE)) {
+            DEAD(by_number, true);
+        }
+        /* The scan bounds the bytes: a page has LIMIT_PAGE_BYTES of messages, and one more. */
+        const size_t len = MIN(st->item.len, LIMIT_QUEUE_DUE_MOVES * sizeof(uint64_t));
         DEAD(group, in->group);
         DEAD(verb, DEAD_REDRIVE);
         DEAD(ids, bytes_of(st->item.ptr, len));

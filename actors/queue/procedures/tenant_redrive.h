@@ -4,8 +4,6 @@
 
 #include "actors/queue/procedures/client.h"
 
-enum { REDRIVE_IDS_STEP = 64 }; /* in one command: each may name a large message */
-
 /* The rest of a redrive (struct redrive_in) whose topic is found. */
 extern const struct step tenant_redrive_steps[];
 

@@ -36,17 +36,24 @@ const struct field put_topic_fields[] = {
     {FIELD_AT(TYPE_INT, 7, put_topic, fence, 0), .max = INT64_MAX, .since = TOPIC_VERSIONS_SINCE},
     {FIELD_AT(TYPE_BYTES, 8, put_topic, group, FIELD_HIDDEN), .since = TOPIC_VERSIONS_SINCE},
     FIELDS_END};
-const struct field no_input_fields[] = {FIELDS_END};
-const struct field dead_ask_fields[] = {FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
-                                        FIELD_BLOB(2, dead_ask, ids, LIMIT_BODY_BYTES),
-                                        FIELD_INT(3, dead_ask, verb, DEAD_REDRIVE, DEAD_PURGE, 0),
-                                        FIELD_INT(4, dead_ask, max, 0, LIMIT_QUEUE_DUE_MOVES, 0), FIELDS_END};
+const struct field topic_deletion_fields[] = {
+    {FIELD_AT(TYPE_INT, 1, topic_deletion, if_published, 0), .max = INT64_MAX, .since = KEEP_SINCE}, FIELDS_END};
+const struct field dead_ask_fields[] = {
+    FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
+    FIELD_BLOB(2, dead_ask, ids, LIMIT_BODY_BYTES),
+    FIELD_INT(3, dead_ask, verb, DEAD_REDRIVE, DEAD_PURGE, 0),
+    FIELD_INT(4, dead_ask, max, 0, LIMIT_QUEUE_DUE_MOVES, 0),
+    {FIELD_AT(TYPE_INT, 5, dead_ask, if_died, 0), .max = INT64_MAX, .since = KEEP_SINCE},
+    {FIELD_AT(TYPE_BOOL, 6, dead_ask, by_number, 0), .since = KEEP_SINCE},
+    FIELDS_END};
 const struct field dead_done_fields[] = {FIELD_INT(1, dead_done, count, 0, INT64_MAX, FIELD_REQUIRED),
                                          FIELD_INT(2, dead_done, left, 0, INT64_MAX, FIELD_REQUIRED),
                                          FIELDS_NAMED("DeadLettersDone")};
 const struct field queue_group_ask_fields[] = {
     FIELD_STRING(1, queue_group_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
-    FIELD_INT(2, queue_group_ask, verb, QUEUE_GROUP_END, QUEUE_GROUP_PAUSE, 0), FIELD_TIME(3, queue_group_ask, at, 0),
+    FIELD_INT(2, queue_group_ask, verb, QUEUE_GROUP_END, QUEUE_GROUP_PAUSE, 0),
+    FIELD_TIME(3, queue_group_ask, at, 0),
+    {FIELD_AT(TYPE_INT, 4, queue_group_ask, if_published, 0), .max = INT64_MAX, .since = KEEP_SINCE},
     FIELDS_END};
 
 /* ---- settings ---- */
@@ -344,13 +351,22 @@ enum err topic_tag(const struct command_context *ctx, const void *in, uint64_t *
     return context_tag(ctx, TABLE_TOPIC, ctx->key, out);
 }
 
-enum err delete_topic_reduce(struct command_context *ctx, const void *in, struct reply *reply)
+enum err queue_check_published(const struct queue *queue, int64_t published)
 {
+    if ((uint64_t)published == queue->state.published) {
+        return OK;
+    }
+    return context_limit(queue->ctx, ERR_PRECONDITION_FAILED, "A message was published meanwhile: count again");
+}
+
+enum err delete_topic_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
+{
+    const struct topic_deletion *in = raw; /* NULL in a restore */
     struct queue queue;
-    (void)in;
     (void)reply;
     TRY(queue_open(&queue, ctx, ctx->key));
     TRY(topic_check_deletion(&queue));
+    TRY(in != NULL ? QUEUE_CHECK_PUBLISHED(&queue, topic_deletion_fields, in, struct topic_deletion) : OK);
     if (topic_sends_copies(ctx, &queue.topic)) {
         TRY(fence_raise(ctx));
         TRY(copy_send_all(ctx, &queue.topic, COPY_DELETION, NULL, NULL));
@@ -503,7 +519,8 @@ static enum err named_dead(struct queue *queue, struct queue_group *group, const
         uint64_t id, number;
         struct dead dead;
         memcpy(&id, in->ids.ptr + at, sizeof id);
-        TRY(queue_number_of(queue->rows, queue->tid, id, &number));
+        number = id;
+        TRY(in->by_number ? OK : queue_number_of(queue->rows, queue->tid, id, &number));
         enum err err = queue_group_dead(queue, group, number, &dead);
         if (err == OK) {
             TRY(settle_this(queue, group, in, number));
@@ -528,6 +545,9 @@ enum err dead_reduce(struct command_context *ctx, const void *raw, struct reply 
         return ERR_FORBIDDEN;
     }
     TRY(queue_group_named(&queue, in->group, &group));
+    if (FIELD_HAS(dead_ask_fields, in, struct dead_ask, if_died) && (uint64_t)in->if_died != group->state.died) {
+        return ERR_PRECONDITION_FAILED;
+    }
     TRY(in->ids.len > 0 ? named_dead(&queue, group, in, &count) : all_dead(&queue, group, in, &count));
     FIELD_SET(dead_done_fields, &done, struct dead_done, count, count);
     FIELD_SET(dead_done_fields, &done, struct dead_done, left, (int64_t)(group->state.dead + group->state.returned));
@@ -578,6 +598,7 @@ enum err queue_group_reduce(struct command_context *ctx, const void *raw, struct
     if (!topic_allows(&queue.topic, &ctx->caller, in->verb == QUEUE_GROUP_END ? USE_MANAGE : USE_CONSUME)) {
         return ERR_FORBIDDEN;
     }
+    TRY(QUEUE_CHECK_PUBLISHED(&queue, queue_group_ask_fields, in, struct queue_group_ask));
     enum err err = queue_group_named(&queue, in->group, &group);
     if (in->verb == QUEUE_GROUP_END && (err == OK || err == ERR_NOT_FOUND)) {
         struct queue_key key = webhook_key(queue.tid, in->group);

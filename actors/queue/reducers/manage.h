@@ -11,5 +11,9 @@ enum err topic_change_copy(struct queue *queue, struct topic *topic) MUST_USE;
 enum err topic_erase(struct queue *queue) MUST_USE;
 /* Deletes, seeks or pauses the group. Errors: ERR_CONFLICT, as group_seek. */
 enum err queue_group_act(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in) MUST_USE;
+/* `if_published` of erase_condition.h, in a command that has written nothing yet. Errors: ERR_PRECONDITION_FAILED. */
+enum err queue_check_published(const struct queue *queue, int64_t published) MUST_USE;
+#define QUEUE_CHECK_PUBLISHED(queue, fields, in, type) \
+    (FIELD_HAS(fields, in, type, if_published) ? queue_check_published(queue, (in)->if_published) : OK)
 
 #endif

@@ -36,8 +36,7 @@ enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIG
     return OK;
 }
 
-/* Reads a ROW_UNIQUE_OF. Errors: ERR_NOT_FOUND. */
-static enum err find_way_back(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES], bool *out_is_earlier)
+enum err unique_name_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES], bool *out_is_earlier)
 {
     const struct queue_key key = id_key(queue, id);
     struct bytes digest;
@@ -51,14 +50,8 @@ static enum err find_way_back(struct queue *queue, uint64_t id, uint8_t out[UNIQ
 enum err unique_digest_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES])
 {
     bool is_earlier;
-    TRY(find_way_back(queue, id, out, &is_earlier));
+    TRY(unique_name_find(queue, id, out, &is_earlier));
     return is_earlier ? ERR_NOT_FOUND : OK;
-}
-
-enum err unique_name_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES])
-{
-    bool is_earlier;
-    return find_way_back(queue, id, out, &is_earlier);
 }
 
 static enum err find_holder(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t *out_id)
@@ -174,7 +167,7 @@ enum err unique_forget(struct queue *queue, uint64_t id)
     struct queue_key back = id_key(queue, id);
     uint8_t digest[UNIQUE_DIGEST_BYTES];
     bool is_earlier;
-    enum err err = find_way_back(queue, id, digest, &is_earlier);
+    enum err err = unique_name_find(queue, id, digest, &is_earlier);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
@@ -206,7 +199,7 @@ enum err unique_check(struct queue *queue)
         uint8_t back[UNIQUE_DIGEST_BYTES];
         bool is_earlier;
         TRY(find_message(queue, digest, &id));
-        TRY(find_way_back(queue, id, back, &is_earlier));
+        TRY(unique_name_find(queue, id, back, &is_earlier));
         if (memcmp(back, digest.ptr, sizeof back) != 0 || is_earlier != (digest.len > sizeof back)) {
             return ERR_CORRUPT;
         }

@@ -30,7 +30,8 @@ enum err unique_holder_find(struct queue *queue, const uint8_t digest[UNIQUE_DIG
 /* The digest of a message's unique_id. Errors: ERR_NOT_FOUND, a later message has that id. */
 enum err unique_digest_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES]) MUST_USE;
 /* The same, also for an earlier message. Errors: ERR_NOT_FOUND. */
-enum err unique_name_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES]) MUST_USE;
+enum err unique_name_find(struct queue *queue, uint64_t id, uint8_t out[UNIQUE_DIGEST_BYTES],
+                          bool *out_is_earlier) MUST_USE;
 /* The first earlier message with that digest whose id is at least `from`. Errors: ERR_NOT_FOUND. */
 enum err unique_earlier_seek(struct queue *queue, const uint8_t digest[UNIQUE_DIGEST_BYTES], uint64_t from,
                              uint64_t *out_id) MUST_USE;

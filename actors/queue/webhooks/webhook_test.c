@@ -49,7 +49,7 @@ static void put_topic(struct model *model, unsigned t)
 
 static void delete_topic(struct model *model, unsigned t)
 {
-    static const struct no_input none;
+    static const struct topic_deletion none;
     assert_int_equal(run(model, QUEUE_DO_DELETE, t, model->owner, &none), model->is[t] ? OK : ERR_NOT_FOUND);
     model->is[t] = false;
     memset(model->webhooks[t], 0, sizeof model->webhooks[t]);

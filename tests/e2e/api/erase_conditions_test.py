@@ -1,8 +1,12 @@
 """A request that erases many jobs can name the total that its sender has seen, and then spares later jobs."""
+import contextlib
 from concurrent import futures
 
 import pytest
-from harness.client import expect
+from harness import Node, wait
+from harness.client import expect, ok
+from harness.cuts import Cutter
+from harness.hooks import settle
 from shared_fixtures import node_fixture
 from topics import Topic
 
@@ -12,6 +16,13 @@ node = node_fixture("--partitions", "3", "--limits", "off")
 @pytest.fixture(scope="module")
 def owner(node):
     return node.signup("owner")
+
+
+@pytest.fixture(scope="module")
+def held():
+    with contextlib.closing(Node("--partitions", "1")) as node:
+        cutter = Cutter(node)
+        yield node, cutter, node.start().signup("owner")
 
 
 @pytest.mark.parametrize("partitions", [1, 3])
@@ -45,10 +56,10 @@ def test_a_later_death_refuses_the_deletion_of_dead_letters(owner, partitions):
     expect(owner.request("DELETE", topic.path + "/groups/other/dead-letters?if_died=3"), 404)
 
 
-@pytest.mark.parametrize(("rest", "body"), [
-    ("/purge", None), ("/purge-tenant", {"tenant": "acme"}), ("/groups/g/seek", {"to": "end"})])
-def test_a_concurrent_publish_is_never_erased(node, owner, rest, body):
-    topic, producer = Topic(owner), node.client(owner.token)
+@pytest.mark.parametrize(("partitions", "rest", "body"), [
+    (1, "/purge", None), (3, "/purge-tenant", {"tenant": "acme"}), (1, "/groups/g/seek", {"to": "end"})])
+def test_a_concurrent_publish_is_never_erased(node, owner, partitions, rest, body):
+    topic, producer = Topic(owner, partitions=partitions), node.client(owner.token)
     expect(owner.put(topic.path + "/groups/g", {}), 201)
     with futures.ThreadPoolExecutor(1) as pool:
         for seen in range(60):
@@ -57,6 +68,27 @@ def test_a_concurrent_publish_is_never_erased(node, owner, rest, body):
             publish.result()
             assert topic.get("/groups/g")["depth"] == 1
             topic.finish(1)
+
+
+@pytest.mark.real_time("it preloads a library that holds commands back")
+@pytest.mark.parametrize("rest", ["?if_published=1", "/groups/g?if_published=1", "/groups/g/dead-letters?if_died=0"])
+def test_a_job_that_overtakes_a_deletion_refuses_it(held, rest):
+    node, cutter, owner = held
+    topic, other = Topic(owner), node.client(owner.token)
+    topic.publish("first")
+    job = topic.take()
+    settle(node)
+    arrival = (("/groups/g/fail", {"receipts": [job["receipt"]]}) if "died" in rest
+               else ("/messages", {"messages": [{"body": "later"}]}))
+    with futures.ThreadPoolExecutor(2) as pool:
+        with cutter.holding(1):
+            arrived = pool.submit(other.post, topic.path + arrival[0], arrival[1])
+            wait("its command is in the log", lambda: len(cutter.commands()) == 1)
+            deleted = pool.submit(owner.request, "DELETE", topic.path + rest)
+            assert not futures.wait([arrived, deleted], timeout=0.3).done
+    ok(arrived.result())
+    assert "count again" in expect(deleted.result(), 412)["detail"]
+    assert topic.get("/groups/g")["dead_letters" if "died" in rest else "depth"] == 1
 
 
 def test_the_condition_tells_strangers_nothing(node, owner):

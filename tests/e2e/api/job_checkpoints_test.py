@@ -4,7 +4,7 @@ import json
 import pytest
 from harness.cli import fails, operate
 from harness.client import expect
-from harness.hooks import advance, settle
+from harness.hooks import advance, last_entries, settle
 
 from forks import ForkTopic
 from shared_fixtures import node_fixture
@@ -98,6 +98,16 @@ def test_a_redrive_takes_only_the_tenants_dead_letters(node, ada, partitions):
     assert topic.get("/groups/g")["dead_letters"] == 5
     expect(ada.post(topic.group + "/dead-letters/redrive", {"tenant": "other", "ids": ["1-1"]}), 422)
     expect(ada.post(topic.path + "/groups/typo/dead-letters/redrive", {"tenant": "other"}), 404)
+
+
+def test_a_tenants_redrive_takes_one_command_for_a_thousand_small_jobs(node, ada):
+    topic = ForkTopic(ada)
+    for _ in range(2):
+        kill(topic, 750, tenant="acme")
+    settle(node)
+    before = sum(last_entries(node.holder))
+    assert redrive(topic, tenant="acme") == {"count": 1500, "left": 0}
+    assert sum(last_entries(node.holder)) - before < 6  # two, and perhaps an idle node's own
 
 
 def test_a_redrive_reads_past_pages_of_other_tenants_and_takes_undeliverable_jobs(node, ada):
