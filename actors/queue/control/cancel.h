@@ -9,6 +9,7 @@ struct cancel_ask {
     int64_t message; /* its id */
     bool force, interrupt;
     bool by_name; /* only for DO_CANCEL_JOB */
+    int64_t from; /* with by_name: the `next` of the previous command */
 };
 extern const struct field cancel_ask_fields[];
 /* Errors: ERR_NOT_FOUND, ERR_FORBIDDEN and ERR_CONFLICT, all before any write. */

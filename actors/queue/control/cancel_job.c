@@ -22,10 +22,12 @@ const struct field job_cancellation_fields[] = {
                   FIELD_REQUIRED),
     FIELD_INT(4, job_cancellation, others, 0, INT64_MAX, 0),
     FIELD_BOOL(5, job_cancellation, more, FIELD_HIDDEN),
+    FIELD_INT(6, job_cancellation, next, 0, INT64_MAX, FIELD_HIDDEN),
     FIELDS_NAMED("JobCancellation")};
 const struct field cancel_job_fields[] = {
     FIELD_INT(1, cancel_ask, message, 0, INT64_MAX, 0),
     {FIELD_AT(TYPE_BOOL, 2, cancel_ask, by_name, 0), .since = EARLIER_NAMES_SINCE},
+    {FIELD_AT(TYPE_INT, 3, cancel_ask, from, 0), .max = INT64_MAX, .since = EARLIER_NAMES_SINCE},
     FIELDS_END};
 #define OUT(out, member, value) FIELD_SET(job_cancellation_fields, out, struct job_cancellation, member, value)
 
@@ -117,6 +119,7 @@ static void report(struct found_jobs *found, const struct job_cancellation *othe
     job_cancellation_add(&out, others->others, others->state);
     if (others->more) {
         OUT(&out, more, true);
+        OUT(&out, next, others->next);
     }
     reply_struct(reply, job_cancellation_fields, &out);
     buf_free(&groups);
@@ -153,17 +156,19 @@ static enum err cancel_other(struct queue *queue, uint64_t id, bool is_earlier, 
     enum { GROUP_UNITS = 8 };
     struct found_jobs found;
     int state = STATUS_SKIPPED;
+    bool loses_name = is_earlier;
     enum err err = find_and_cancel(queue, id, &found);
     TRY(err == ERR_NOT_FOUND ? ERR_CORRUPT : err);
     budget_spend(queue->ctx, GROUP_UNITS * found.len);
     for (size_t i = 0; i < found.len; i++) {
+        loses_name &= found.jobs[i].state != STATUS_DEAD;
         if (!job_status_is_final((enum job_status)found.jobs[i].state)) {
             state = further(state, found.jobs[i].state);
         }
     }
     job_cancellation_add(&sweep->others, found.can_cancel, state);
-    sweep->has_written |= found.can_cancel || is_earlier;
-    return is_earlier ? unique_forget(queue, id) : OK;
+    sweep->has_written |= found.can_cancel || loses_name;
+    return loses_name ? unique_forget(queue, id) : OK;
 }
 
 static enum err cancel_others(struct queue *queue, uint64_t id, struct name_sweep *sweep)
@@ -176,12 +181,14 @@ static enum err cancel_others(struct queue *queue, uint64_t id, struct name_swee
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
-    for (uint64_t from = 0; (err = unique_earlier_seek(queue, digest, from, &other)) == OK; from = other + 1) {
-        if (sweep->has_written && budget_is_spent(queue->ctx)) {
+    const int64_t from = sweep->others.next;
+    while ((err = unique_earlier_seek(queue, digest, (uint64_t)sweep->others.next, &other)) == OK) {
+        if (sweep->others.next > from && budget_is_spent(queue->ctx)) {
             sweep->others.more = true;
             return OK;
         }
         TRY(other != id ? cancel_other(queue, other, true, sweep) : OK);
+        sweep->others.next = (int64_t)other + 1;
     }
     TRY(err == ERR_NOT_FOUND ? OK : err);
     err = is_earlier ? unique_holder_find(queue, digest, &holder) : ERR_NOT_FOUND; /* else the job is the holder */
@@ -195,7 +202,7 @@ enum err cancel_job_reduce(struct command_context *ctx, const void *raw, struct 
 {
     const struct cancel_ask *in = raw;
     struct found_jobs found = {0};
-    struct name_sweep sweep = {0};
+    struct name_sweep sweep = {.others.next = in->from};
     struct queue queue;
     TRY(queue_open(&queue, ctx, ctx->key));
     if (!topic_allows(&queue.topic, &ctx->caller, USE_MANAGE)) {

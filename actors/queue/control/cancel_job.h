@@ -2,8 +2,9 @@
  * forced deletion it leaves records (job_record.h), so a repeated request finds the job `cancelled`.
  *
  * With `by_name` it first cancels the other unfinished messages with the job's unique_id, and takes the name from the
- * finished earlier ones. If that spends the budget, the reply has `more`, and the same command continues. The job
- * itself goes last: so once it is `cancelled`, no message is left that had its name. */
+ * finished earlier ones. A dead letter keeps it, since it may be redriven. If that spends the budget, the reply has
+ * `more`, and another command continues at `next`. The job itself goes last: so once it is `cancelled`, no unfinished
+ * message is left that had its name. */
 #ifndef BELFRY_ACTORS_QUEUE_CANCEL_JOB_H
 #define BELFRY_ACTORS_QUEUE_CANCEL_JOB_H
 
@@ -16,6 +17,7 @@ struct job_cancellation {
     struct bytes groups;
     int64_t others; /* cancelled messages with the same unique_id */
     bool more;      /* only `others` and their `state` count */
+    int64_t next;   /* with `more`: the earlier messages before this id are handled */
 };
 /* Adds other cancelled messages, of which the furthest was in this state. */
 void job_cancellation_add(struct job_cancellation *to, int64_t others, int state);

@@ -64,6 +64,7 @@ static enum err cancel_job_respond(struct procedure *p)
     TRY(field_unpack(job_cancellation_fields, buf_bytes(&p->answer.body), &out));
     if (out.more) {
         job_cancellation_add(&st->others, out.others, out.state);
+        FIELD_SET(cancel_job_fields, &st->ask, struct cancel_ask, from, out.next);
         procedure_goto(p, STEP_SEND);
         return OK;
     }

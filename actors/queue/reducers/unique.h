@@ -3,7 +3,8 @@
  *
  * An earlier message with the id may still run: it has a successor, or was redriven. A cancellation by name must find
  * it. So since EARLIER_NAMES_SINCE it keeps two rows: an empty ROW_UNIQUE under the digest and its id, and its
- * ROW_UNIQUE_OF, with a byte behind the digest. They go with the message, or when a cancellation finds it finished. */
+ * ROW_UNIQUE_OF, with a byte behind the digest. They go with the message, or when a cancellation finds it finished
+ * and not dead. */
 #ifndef BELFRY_ACTORS_QUEUE_UNIQUE_H
 #define BELFRY_ACTORS_QUEUE_UNIQUE_H
 

@@ -148,6 +148,29 @@ def test_a_redriven_job_is_cancelled_although_the_newest_is_done(ada):
     assert not cancel(topic, done["id"])["cancelled"]
 
 
+def test_a_dead_predecessor_keeps_its_name_through_a_cancellation(ada):
+    topic = ForkTopic(ada)
+    topic.settle("fail", dead := topic.begin(unique_id="n"))
+    assert "others" not in cancel(topic, publish(topic, "second", unique_id="n"))
+    expect(ada.post(topic.group + "/dead-letters/redrive", {}), 200)
+    assert found(topic, "n") == [dead["id"]]
+    assert cancel(topic, publish(topic, "third", unique_id="n"))["others"] == 1
+    assert states(topic, dead["id"]) == ["cancelled"]
+
+
+def test_a_cancellation_gets_past_more_dead_predecessors_than_one_command_reads(node, ada):
+    topic = ForkTopic(ada)
+    for _ in range(70):
+        topic.settle("fail", topic.begin(unique_id="n"))
+    for number in range(99):
+        expect(ada.put(f"{topic.path}/groups/late{number}", {}), 201)
+        expect(ada.post(f"{topic.path}/groups/late{number}/seek", {"to": "end"}), 204)
+    running = topic.begin(unique_id="n", unique_mode="latest")
+    newest, before = publish(topic, "new", unique_id="n", unique_mode="latest"), sum(last_entries(node.holder))
+    assert cancel(topic, newest)["others"] == 1 and 2 < sum(last_entries(node.holder)) - before < 10
+    assert states(topic, running["id"]) == ["cancelled"] and topic.get("/groups/g")["dead_letters"] == 70
+
+
 def test_a_slow_group_loses_all_predecessors_also_if_that_takes_several_commands(node, ada):
     topic, count = ForkTopic(ada), 60
     for number in range(99):
