@@ -95,6 +95,7 @@ struct raft_group {
     /* As a follower. */
     int64_t heard_ns;                     /* when the leader was heard last */
     uint64_t heard_commit;                /* what any leader said was committed */
+    uint64_t heard_floor;                 /* a leader's `commit` below this may lack what earlier ones committed */
     uint64_t heard_term;                  /* in which term */
     int64_t heard_stamp_ns;               /* the newest */
     int64_t last_stamp_ns;                /* of the message that came last */

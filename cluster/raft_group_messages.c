@@ -254,9 +254,13 @@ void raft_group_note_leader(struct raft_group *group, const struct raft_group_me
         return;
     }
     raft_group_timeouts_heard(group, message->term);
+    uint64_t last = message->index + message->entries_len;
     if (message->term > group->heard_term) {
         group->heard_term = message->term;
         group->heard_stamp_ns = 0;
+        group->heard_floor = last; /* a new leader begins to send at the end of its log */
+    } else if (message->index_term < message->term && last > group->heard_floor) {
+        group->heard_floor = last;
     }
     group->heard_ns = group->now_ns;
     group->last_stamp_ns = message->stamp_ns;

@@ -10,6 +10,7 @@
 
 #include "cluster/raft_group.h"
 #include "cluster/raft_group_held.h"
+#include "cluster/raft_group_position.h"
 
 struct fake {
     struct buf trace; /* what the group asked for, readable */
@@ -357,6 +358,28 @@ static void test_a_new_term_comes_while_a_state_is_installed(void **state)
     follower_close(&follower);
 }
 
+static int64_t informed_after(struct follower *follower, uint64_t term, uint64_t index, uint64_t commit, int64_t now_ns)
+{
+    struct raft_group_message append = {
+        .type = RAFT_GROUP_APPEND, .from = 8, .to = 7, .term = term, .index = index, .index_term = 2, .commit = commit};
+    assert_int_equal(raft_group_receive(follower->group, &append, now_ns), OK);
+    raft_group_synced(follower->group, raft_group_writes(follower->group), now_ns);
+    return raft_group_informed_ns(follower->group);
+}
+
+static void test_a_new_leader_informs_only_once_it_has_committed_its_log(void **state)
+{
+    (void)state;
+    struct follower follower;
+    follower_open(&follower, 0);
+    assert_int_equal(informed_after(&follower, 3, 9, 2, 10 * MS), INT64_MIN);
+    assert_int_equal(informed_after(&follower, 3, 2, 2, 20 * MS), INT64_MIN);
+    assert_int_equal(informed_after(&follower, 3, 9, 10, 30 * MS), 30 * MS);
+    assert_int_equal(informed_after(&follower, 4, 12, 10, 40 * MS), INT64_MIN);
+    assert_int_equal(informed_after(&follower, 5, 10, 10, 50 * MS), 50 * MS); /* this one's log is shorter */
+    follower_close(&follower);
+}
+
 static bool holds_the_second(void *ctx, struct raft_group *group, const struct raft_group_entry *entry)
 {
     (void)ctx;
@@ -404,6 +427,7 @@ int main(void)
         cmocka_unit_test(test_who_defers_stands_for_election_later),
         cmocka_unit_test(test_who_defers_is_not_handed_leadership),
         cmocka_unit_test(test_a_new_term_comes_while_a_state_is_installed),
+        cmocka_unit_test(test_a_new_leader_informs_only_once_it_has_committed_its_log),
         cmocka_unit_test(test_a_full_group_takes_a_forced_entry_and_jumps_past_a_held_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "actors/versions.h"
+#include "cluster/raft_group_position.h"
 #include "cluster/wire.h"
 #include "node/core/damage.h"
 #include "node/core/upgrade.h"
@@ -274,7 +275,7 @@ static void publish_contact(struct partition *partition)
 {
     int64_t known_ns = atomic_load_explicit(&partition->contact_ns, memory_order_relaxed);
     int64_t ns = raft_group_is_leader(partition->group) ? raft_group_confirmed_ns(partition->group)
-                                                        : raft_group_heard_ns(partition->group);
+                                                        : raft_group_informed_ns(partition->group);
     if (ns != INT64_MAX) { /* a sole voter acknowledges only what it has applied */
         ns = applied_contact(partition, ns);
     }
