@@ -70,6 +70,19 @@ static bool find_note(const struct term_history *history, uint32_t term, unsigne
     return false;
 }
 
+/* Whether the term is from before the notes began, here or at the leader that has recorded them. In a rolling upgrade
+ * they begin in another term at each replica, and only a replica's first note has no id. */
+static bool precedes_notes(const struct term_history *history, uint32_t term, unsigned partition, struct bytes records)
+{
+    const struct term_record *list = (const void *)records.ptr;
+    for (size_t i = 0; i < records.len / sizeof *list; i++) {
+        if (list[i].partition == partition && list[i].id == 0 && term < list[i].term) {
+            return true;
+        }
+    }
+    return history->len == 0 || term < history->first_term;
+}
+
 /* The version of a partition never falls, and rises at the same entry in every replica. */
 static bool versions_diverge(const struct state_partition *state, const struct state_partition *point)
 {
@@ -100,7 +113,7 @@ enum term_verdict term_history_compare(const struct state_partition *state, cons
         return TERMS_DIVERGE;
     }
     if (!find_note(&state->terms, theirs->term, partition, records, &ours)) {
-        return state->terms.len == 0 || theirs->term < state->terms.first_term ? TERMS_AGREE : TERMS_FORGOTTEN;
+        return precedes_notes(&state->terms, theirs->term, partition, records) ? TERMS_AGREE : TERMS_FORGOTTEN;
     }
     bool is_same_term = ours.term == theirs->term;
     if (is_same_term && ids_diverge(&ours, theirs)) {
