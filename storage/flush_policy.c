@@ -161,7 +161,8 @@ void flush_policy_use_pause(struct flush_policy *policy)
         }
     }
     policy->is_using_pause = true;
-    make_due_before_turn(policy, largest);
+    largest->skips_turn = false; /* the next overlays begin together */
+    make_due(policy, largest);
 }
 
 /* The system partition never waits: a start reads its keys, members and dates before any replay. */

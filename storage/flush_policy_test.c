@@ -187,6 +187,26 @@ static void test_a_pause_flushes_a_burst_one_overlay_at_a_time_until_an_entry_co
     assert_true(flush_policy_can_use_pause(policy));
 }
 
+/* The new overlays begin together. Without their turns, they would all reach their age in the same period. */
+static void test_flushes_after_a_pause_are_spread_out(void **given)
+{
+    enum { PERIOD_MS = 500 };
+    struct flush_policy *policy = *given;
+    flush_policy_end_period(policy, 0);
+    (void)flush_due(policy);
+    while (flush_policy_can_use_pause(policy)) {
+        flush_policy_use_pause(policy);
+        (void)flush_due(policy);
+    }
+    for (int64_t ms = 0; ms <= FLUSH_AGE_MS; ms += PERIOD_MS) {
+        for (unsigned p = 0; p < PARTITIONS; p++) {
+            flush_policy_add_entry(policy, p, (struct overlay_usage){.bytes = 1}, 0, ms * MS);
+        }
+        flush_policy_end_period(policy, (ms + PERIOD_MS) * MS);
+        assert_in_range(__builtin_popcount(flush_due(policy) >> 1), 0, 2);
+    }
+}
+
 static void test_only_waits_stretch_the_replay_and_only_so_far(void **given)
 {
     struct flush_policy *policy = *given;
@@ -211,6 +231,7 @@ int main(void)
         cmocka_unit_test(test_flushes_are_spread_out_and_neither_later_nor_more),
         cmocka_unit_test(test_the_turn_adds_no_flush_to_a_partition_that_fills_sooner),
         WHILE_BUSY(test_a_pause_flushes_a_burst_one_overlay_at_a_time_until_an_entry_comes),
+        WHILE_BUSY(test_flushes_after_a_pause_are_spread_out),
         WHILE_BUSY(test_only_waits_stretch_the_replay_and_only_so_far),
         WHILE_BUSY(test_an_old_overlay_is_due),
         WHILE_BUSY(test_no_overlay_keeps_more_log_than_the_budget),
