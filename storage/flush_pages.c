@@ -10,7 +10,7 @@
 enum { UPPER_AT = 14, NODE_INDEX_BYTES = 2 };    /* struct MDB_page */
 enum { FILL_BYTES_MIN = (PAGE - HEAD) / 4 };     /* below it, LMDB takes rows from a sibling, or merges with it */
 enum { LEFT = DEPTH_MAX, RIGHT, VALUE, LEVELS }; /* after the tree's own */
-enum { FEW_ROWS_SHARE = 16 };                    /* one in so many */
+enum { FEW_ROWS_SHARE = 16, SAMPLE_SHARE = 8 };  /* one in so many */
 
 /* In flush_pages.unreached, each is followed by its key. */
 struct unreached_row {
@@ -24,6 +24,7 @@ struct flush_walk {
     struct state_tree tree;
     struct buf *missing, *unreached;
     size_t rows, unreached_rows;
+    bool is_sample;
     struct {
         uint64_t number;
         bool is_in_memory;
@@ -74,11 +75,12 @@ static void visit_leaf(struct flush_walk *walk, const uint8_t *leaf, uint64_t le
     if (!is_erased) {
         return;
     }
-    const bool is_underfull = erase_node(walk, leaf, i);
+    const bool is_underfull = walk->is_sample || erase_node(walk, leaf, i); /* a sample skips the leaf's other rows */
     if (is_underfull) {
         (void)need(walk, LEFT, left);
     }
-    if ((is_underfull && left == NO_PAGE) || i + 1 == key_count(leaf)) { /* the cursor moves on to the next row */
+    const bool may_be_last = walk->is_sample || i + 1 == key_count(leaf); /* the cursor moves on to the next row */
+    if ((is_underfull && left == NO_PAGE) || may_be_last) {
         (void)need(walk, RIGHT, right);
     }
 }
@@ -122,6 +124,16 @@ static enum err visit_row(void *ctx, struct overlay_row row)
     return OK;
 }
 
+/* Fibonacci hashing spreads the sample evenly, and keeps it out of step with any pattern in the rows. */
+static enum err sample_row(void *ctx, struct overlay_row row)
+{
+    struct flush_walk *walk = ctx;
+    if ((uint32_t)(walk->rows++ * UINT32_C(0x9E3779B9)) <= UINT32_MAX / SAMPLE_SHARE) {
+        visit_key(walk, row.key, row.value.len == 0);
+    }
+    return walk->missing->len > 0 ? ERR_NOT_FOUND : OK;
+}
+
 static void visit_unreached(struct flush_walk *walk, struct bytes rows)
 {
     struct unreached_row row;
@@ -136,20 +148,40 @@ static size_t missing_len(const struct flush_pages *pages)
     return pages->missing.len / sizeof(struct page_run);
 }
 
+static struct flush_walk begin_walk(struct flush_pages *pages, const struct state *state)
+{
+    pages->missing.len = pages->requested = pages->loaded = 0;
+    return (struct flush_walk){state_map_file(state), state_map_tree(state, state_last_txn(state)), &pages->missing,
+                               &pages->unreached};
+}
+
+static bool sample_misses(struct flush_pages *pages, const struct state *state, const uint16_t *partitions, size_t len)
+{
+    struct flush_walk walk = begin_walk(pages, state);
+    walk.is_sample = true;
+    for (size_t i = 0; i < len; i++) {
+        if (overlay_each(state_overlay_of(&state->writer.views[partitions[i]]), sample_row, &walk) != OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void find_missing(struct flush_pages *pages, const struct state *state, const uint16_t *partitions, size_t len)
 {
+    const struct bytes chosen = bytes_of(partitions, len * sizeof *partitions);
     struct buf earlier = pages->unreached;
-    struct flush_walk walk = {state_map_file(state), state_map_tree(state, state_last_txn(state)), &pages->missing,
-                              &pages->unreached};
+    struct flush_walk walk = begin_walk(pages, state);
     pages->unreached = (struct buf){0};
-    pages->missing.len = pages->requested = pages->loaded = 0;
-    if (pages->has_missed_few) {
+    if (pages->has_missed_few && bytes_eq(buf_bytes(&pages->walked), chosen)) {
         visit_unreached(&walk, buf_bytes(&earlier));
     } else {
         for (size_t i = 0; i < len; i++) {
             CHECK(overlay_each(state_overlay_of(&state->writer.views[partitions[i]]), visit_row, &walk) == OK);
         }
         pages->has_missed_few = MAX(walk.unreached_rows, missing_len(pages)) * FEW_ROWS_SHARE < walk.rows;
+        pages->walked.len = 0;
+        buf_add(&pages->walked, chosen.ptr, chosen.len);
     }
     buf_free(&earlier);
 }
@@ -175,7 +207,10 @@ bool flush_pages_step(struct flush_pages *pages, const struct state *state, cons
     if (atomic_load_explicit(&state->is_resident, memory_order_relaxed)) {
         return true;
     }
-    if (pages->loaded == missing_len(pages) && pages->rounds < FLUSH_PAGES_ROUNDS) {
+    if (pages->rounds == 0 && !sample_misses(pages, state, partitions, len)) {
+        return true;
+    }
+    if (pages->rounds == 0 || (pages->loaded == missing_len(pages) && pages->rounds < FLUSH_PAGES_ROUNDS)) {
         find_missing(pages, state, partitions, len);
         pages->rounds = missing_len(pages) == 0 ? FLUSH_PAGES_ROUNDS : pages->rounds + 1;
     }
@@ -194,5 +229,6 @@ void flush_pages_reset(struct flush_pages *pages)
 {
     buf_free(&pages->missing);
     buf_free(&pages->unreached);
+    buf_free(&pages->walked);
     *pages = (struct flush_pages){.total = pages->total};
 }

@@ -7,6 +7,10 @@
  * Entries wait for each walk. So if one has stopped short of only a few rows, the next follows only those. If it has
  * missed many, memory is short, and the next follows all rows again, because their pages may have gone meanwhile.
  *
+ * A walk takes over half as long as the flush, and is of no use if the missing pages are elsewhere. So an eighth of the
+ * rows is followed first. If those miss no page, the flush begins, and LMDB reads the few that they have passed over:
+ * 40 missing pages go unnoticed less than once in 200 times.
+ *
  * This only fills the page cache. LMDB still does every read, so no result depends on it. For the state writer. */
 #ifndef BELFRY_STORAGE_FLUSH_PAGES_H
 #define BELFRY_STORAGE_FLUSH_PAGES_H
@@ -21,7 +25,8 @@ struct flush_pages {
     struct buf missing;       /* of struct page_run, from the last walk: at most three for each row */
     size_t requested, loaded; /* of these */
     struct buf unreached;     /* the rows that it did not reach: copies of their keys, since the overlays change */
-    bool has_missed_few;      /* the last walk over all rows */
+    bool has_missed_few;      /* the last walk over all rows, */
+    struct buf walked;        /* and its partitions (uint16_t): others may have become due since */
     unsigned rounds;
     uint64_t total; /* pages that were requested for all flushes */
 };

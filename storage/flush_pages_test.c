@@ -9,6 +9,7 @@
 #include "storage/disk.h"
 #include "storage/flush_policy.h"
 #include "storage/read_ahead.h"
+#include "storage/state_overlays.h"
 #include "storage/state_writer.h"
 #include "storage/thread_usage.h"
 #include "tests/support/evicted_pages.h"
@@ -17,6 +18,8 @@
 enum { PARTITIONS = 2, KEY_BYTES = 4, MS_NS = 1000000, SECOND_NS = 1000 * MS_NS };
 enum { ENTRIES_MAX = 512, SLOW_ENTRY_MS = 400, READ_MS = 10 };
 enum { SMALL = 1, SMALL_ROWS = 20000, SMALL_BYTES = 300, LARGE = 2, LARGE_ROWS = 100, LARGE_BYTES = 9000 };
+enum { STRIDE = 100, CHANGES = SMALL_ROWS / STRIDE }; /* each is on a leaf of its own */
+enum { FEW_LEAVES = 12 };
 
 static struct {
     char dir[64], state_dir[80];
@@ -32,6 +35,8 @@ static struct {
     bool begins_busy; /* no period is quiet, so only the bound on a replay's time makes the flush due */
     struct thread_usage usage;
     uint64_t evicted_stride; /* one page in so many is evicted; 0: all */
+    bool evicts_few_leaves;  /* instead */
+    uint64_t leaves[SMALL_ROWS];
     sem_t flushed;
     enum err load_err;
     bool is_requested[EVICTED_PAGES_MAX];
@@ -122,8 +127,25 @@ static enum err apply(void *ctx, struct state *state, uint16_t group, struct app
     return OK;
 }
 
+static void evict_leaf(uint64_t small_row)
+{
+    evicted_evict((struct page_run){fixture.leaves[small_row], 1});
+    fixture.is_requested[fixture.leaves[small_row]] = false;
+}
+
+static void evict_few_leaves(void)
+{
+    for (uint64_t i = 1; i <= FEW_LEAVES; i++) {
+        evict_leaf(i * STRIDE);
+    }
+}
+
 static void evict(void)
 {
+    if (fixture.evicts_few_leaves) {
+        evict_few_leaves();
+        return;
+    }
     if (fixture.evicted_stride == 0) {
         evicted_evict_all(fixture.state);
         return;
@@ -197,8 +219,7 @@ static void erase(struct rows *rows, uint8_t table, uint64_t number)
     CHECK(rows_del(rows, table, bytes_of(key, KEY_BYTES)) == OK);
 }
 
-enum { STRIDE = 100, CHANGES = SMALL_ROWS / STRIDE }; /* each is on a leaf of its own */
-enum { OTHER_PAGES = 40 };                            /* branches, and the leaves of the large rows and the metadata */
+enum { OTHER_PAGES = 40 }; /* branches, and the leaves of the large rows and the metadata */
 enum { FREE_LIST_FAULTS = 3 };
 
 static void replace_scattered(struct rows *rows)
@@ -231,6 +252,21 @@ static void erase_large(struct rows *rows)
     }
 }
 
+static void find_leaves(struct state *state)
+{
+    assert_int_equal(state_begin_overlays(state), OK);
+    for (uint64_t i = 0; i < SMALL_ROWS; i++) {
+        uint8_t key[KEY_BYTES];
+        struct bytes value;
+        put_be(key, KEY_BYTES, i);
+        assert_int_equal(state_get_row(state->base, state->writer.dbi, state->writer.views[1].prefix, SMALL,
+                                       bytes_of(key, KEY_BYTES), &value),
+                         OK);
+        fixture.leaves[i] = (uint64_t)(value.ptr - evicted.map) / PAGE_RUN_BYTES;
+    }
+    state_end_overlays(state);
+}
+
 static int set_up(void **unused)
 {
     static struct clock clock = {.boot_ns = boot_ns};
@@ -252,6 +288,7 @@ static int set_up(void **unused)
     }
     assert_int_equal(state_commit(fixture.state), OK);
     evicted_reset(fixture.state);
+    find_leaves(fixture.state);
     assert_int_equal(sem_init(&fixture.flushed, 0, 0), 0);
     fixture.writer = state_writer_new(&(struct state_writer_options){.state = fixture.state,
                                                                      .clock = &clock,
@@ -342,11 +379,83 @@ static void test_a_flush_grows_with_the_waits_for_the_disk_and_has_no_step(void 
 static void test_a_few_evicted_pages_cost_one_walk(void **unused)
 {
     (void)unused;
-    fixture.evicted_stride = FEW_STRIDE;
+    fixture.evicts_few_leaves = true;
     flush(replace_scattered);
-    assert_in_range(counts.requests, 1, CHANGES / 20);
+    assert_int_equal(counts.requests, FEW_LEAVES);
     assert_in_range(counts.faults, 0, FREE_LIST_FAULTS);
-    assert_in_range(counts.probes, CHANGES, CHANGES + OTHER_PAGES);
+    assert_in_range(counts.probes, CHANGES, CHANGES + CHANGES / 8 + OTHER_PAGES);
+}
+
+static void test_a_page_that_is_missing_elsewhere_costs_only_a_sample(void **unused)
+{
+    (void)unused;
+    fixture.evicted_stride = EVICTED_PAGES_MAX;
+    flush(replace_scattered);
+    assert_in_range(counts.probes, CHANGES / 10, CHANGES / 4);
+}
+
+/* The next three tests take the state writer's steps themselves. */
+static struct rows *begin_overlay(unsigned partition)
+{
+    fixture.begins_busy = true;
+    assert_int_equal(state_begin_overlays(fixture.state), OK);
+    return state_rows(fixture.state, partition);
+}
+
+static void load_all(struct flush_pages *pages, uint16_t partition)
+{
+    while (!flush_pages_step(pages, fixture.state, &partition, 1, 16)) {
+    }
+    flush_pages_reset(pages);
+}
+
+/* As when each account has a warm row beside a cold one. */
+static void test_the_sample_is_in_step_with_no_pattern(void **unused)
+{
+    (void)unused;
+    replace_scattered(begin_overlay(1));
+    state_show(fixture.state);
+    for (uint64_t first = 0; first < 8; first++) {
+        counts.requests = 0;
+        for (uint64_t i = first; i < CHANGES; i += 8) {
+            evict_leaf(i * STRIDE);
+        }
+        load_all(&(struct flush_pages){0}, 1);
+        assert_int_equal(counts.requests, CHANGES / 8);
+    }
+    state_writer_free(fixture.writer);
+}
+
+static void test_the_sample_notices_cold_siblings_of_warm_leaves(void **unused)
+{
+    (void)unused;
+    erase_runs(begin_overlay(1));
+    state_show(fixture.state);
+    for (uint64_t i = STRIDE; i < SMALL_ROWS; i += STRIDE) {
+        if (fixture.leaves[i - 1] != fixture.leaves[i]) {
+            evict_leaf(i - 1);
+        }
+    }
+    load_all(&(struct flush_pages){0}, 1);
+    assert_in_range(counts.requests, 1, CHANGES);
+    state_writer_free(fixture.writer);
+}
+
+/* An older overlay that becomes due goes first, also while the pages of another are being loaded. */
+static void test_an_overlay_that_joins_later_is_walked_too(void **unused)
+{
+    struct flush_pages pages = {0};
+    (void)unused;
+    replace_scattered(begin_overlay(1));
+    put(begin_overlay(0), SMALL, 0, 1);
+    state_show(fixture.state);
+    evict_few_leaves();
+    assert_false(flush_pages_step(&pages, fixture.state, &(uint16_t){1}, 1, 16));
+    assert_true(pages.has_missed_few);
+    evict_leaf(0); /* partition 0 has no leaf of its own */
+    load_all(&pages, 0);
+    assert_int_equal(counts.requests, FEW_LEAVES + 1);
+    state_writer_free(fixture.writer);
 }
 
 static void test_leaves_that_stay_full_enough_need_no_sibling(void **unused)
@@ -424,6 +533,10 @@ int main(void)
                                        FLUSH_TEST(test_entries_that_never_pause_put_a_flush_off_only_for_a_while),
                                        FLUSH_TEST(test_a_flush_grows_with_the_waits_for_the_disk_and_has_no_step),
                                        FLUSH_TEST(test_a_few_evicted_pages_cost_one_walk),
+                                       FLUSH_TEST(test_a_page_that_is_missing_elsewhere_costs_only_a_sample),
+                                       FLUSH_TEST(test_the_sample_is_in_step_with_no_pattern),
+                                       FLUSH_TEST(test_the_sample_notices_cold_siblings_of_warm_leaves),
+                                       FLUSH_TEST(test_an_overlay_that_joins_later_is_walked_too),
                                        FLUSH_TEST(test_leaves_that_stay_full_enough_need_no_sibling),
                                        FLUSH_TEST(test_emptied_leaves_find_their_siblings),
                                        FLUSH_TEST(test_a_large_value_needs_only_its_first_page),
