@@ -196,6 +196,9 @@ enum {
     LATE_ENDS_SINCE = 9,        /* a job that ends after the retention has a record, and a skipped one its time */
     CLAIMS_ETAG_SINCE = 9,      /* a change of an account's claims obeys If-Match */
     REPEATED_IDS_SINCE = 9,     /* the repeats of an id in one publish need no room */
+    CONDITIONS_SINCE = 9,       /* the reducer checks if_published and if_died */
+    MOVED_SLIP_SINCE = 9,       /* a message keeps its destinations in a move to any topic */
+    ADMIN_LOSS_SINCE = 9,       /* the last demotion or deletion of an administrator is stored */
 };
 
 #endif

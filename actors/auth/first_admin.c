@@ -36,7 +36,7 @@ enum err admins_note(struct rows *rows, const struct account *account)
 
 enum err admins_note_change(struct command_context *ctx, const struct account *account)
 {
-    if (ctx->known >= RECOVERY_RULES_SINCE && !is_admin(account)) {
+    if (ctx->known >= ADMIN_LOSS_SINCE && !is_admin(account)) {
         struct bytes listed;
         uint8_t now_ms[sizeof(uint64_t)];
         put_be(now_ms, sizeof now_ms, (uint64_t)ctx->now_ms);

@@ -37,7 +37,7 @@ struct bytes move_back_address(const struct queue *queue, struct bytes to, bool 
         METADATA_SET(&metadata, claimed_via, queue->name);
     }
     const bool returns = group.len > 0 && (to.len == 0 || bytes_eq(to, origin));
-    const bool keeps_all_slips = queue->ctx->known >= KEEP_SINCE;
+    const bool keeps_all_slips = queue->ctx->known >= MOVED_SLIP_SINCE;
     if (returns) {
         METADATA_SET(&metadata, only_group, group);
     }

@@ -202,7 +202,7 @@ const struct field purge_request_fields[] = {
     FIELD_BLOB(2, purge_request, key, DIGEST_BYTES),
     FIELD_STRING(3, purge_request, group, 0, LIMIT_TOPIC_BYTES, 0),
     FIELD_BLOB(4, purge_request, tenant, LIMIT_TENANT_BYTES),
-    {FIELD_AT(TYPE_INT, 5, purge_request, if_published, 0), .max = INT64_MAX, .since = KEEP_SINCE},
+    {FIELD_AT(TYPE_INT, 5, purge_request, if_published, 0), .max = INT64_MAX, .since = CONDITIONS_SINCE},
     FIELDS_END};
 const struct field purge_progress_fields[] = {
     FIELD_INT(1, purge_progress, id, 0, INT64_MAX, 0), FIELD_INT(2, purge_progress, count, 0, INT64_MAX, 0),

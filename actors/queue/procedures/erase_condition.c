@@ -65,7 +65,7 @@ enum err erase_condition_check(struct procedure *p)
 bool erase_condition_of_shard(const struct procedure *p, unsigned shard, int64_t *out)
 {
     const struct client *st = p->state;
-    if (st->condition.total == ERASE_ALWAYS || !CLUSTER_KNOWS(p->known, KEEP_SINCE)) {
+    if (st->condition.total == ERASE_ALWAYS || !CLUSTER_KNOWS(p->known, CONDITIONS_SINCE)) {
         return false;
     }
     *out = st->condition.shares[shard];

@@ -111,7 +111,7 @@ static enum err send_or_respond(struct procedure *p)
     const struct redrive_in *in = p->in;
     struct client *st = p->state;
     if (st->item.len > 0) {
-        if (CLUSTER_KNOWS(p->known, KEEP_SINCE)) {
+        if (CLUSTER_KNOWS(p->known, CONDITIONS_SINCE)) {
             DEAD(by_number, true);
         }
         /* The scan bounds the bytes: a page has LIMIT_PAGE_BYTES of messages, and one more. */

@@ -37,14 +37,14 @@ const struct field put_topic_fields[] = {
     {FIELD_AT(TYPE_BYTES, 8, put_topic, group, FIELD_HIDDEN), .since = TOPIC_VERSIONS_SINCE},
     FIELDS_END};
 const struct field topic_deletion_fields[] = {
-    {FIELD_AT(TYPE_INT, 1, topic_deletion, if_published, 0), .max = INT64_MAX, .since = KEEP_SINCE}, FIELDS_END};
+    {FIELD_AT(TYPE_INT, 1, topic_deletion, if_published, 0), .max = INT64_MAX, .since = CONDITIONS_SINCE}, FIELDS_END};
 const struct field dead_ask_fields[] = {
     FIELD_STRING(1, dead_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
     FIELD_BLOB(2, dead_ask, ids, LIMIT_BODY_BYTES),
     FIELD_INT(3, dead_ask, verb, DEAD_REDRIVE, DEAD_PURGE, 0),
     FIELD_INT(4, dead_ask, max, 0, LIMIT_QUEUE_DUE_MOVES, 0),
-    {FIELD_AT(TYPE_INT, 5, dead_ask, if_died, 0), .max = INT64_MAX, .since = KEEP_SINCE},
-    {FIELD_AT(TYPE_BOOL, 6, dead_ask, by_number, 0), .since = KEEP_SINCE},
+    {FIELD_AT(TYPE_INT, 5, dead_ask, if_died, 0), .max = INT64_MAX, .since = CONDITIONS_SINCE},
+    {FIELD_AT(TYPE_BOOL, 6, dead_ask, by_number, 0), .since = CONDITIONS_SINCE},
     FIELDS_END};
 const struct field dead_done_fields[] = {FIELD_INT(1, dead_done, count, 0, INT64_MAX, FIELD_REQUIRED),
                                          FIELD_INT(2, dead_done, left, 0, INT64_MAX, FIELD_REQUIRED),
@@ -53,7 +53,7 @@ const struct field queue_group_ask_fields[] = {
     FIELD_STRING(1, queue_group_ask, group, 1, LIMIT_TOPIC_BYTES, 0),
     FIELD_INT(2, queue_group_ask, verb, QUEUE_GROUP_END, QUEUE_GROUP_PAUSE, 0),
     FIELD_TIME(3, queue_group_ask, at, 0),
-    {FIELD_AT(TYPE_INT, 4, queue_group_ask, if_published, 0), .max = INT64_MAX, .since = KEEP_SINCE},
+    {FIELD_AT(TYPE_INT, 4, queue_group_ask, if_published, 0), .max = INT64_MAX, .since = CONDITIONS_SINCE},
     FIELDS_END};
 
 /* ---- settings ---- */
