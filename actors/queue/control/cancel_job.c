@@ -20,9 +20,9 @@ const struct field job_cancellation_fields[] = {
     FIELD_ENUM(2, job_cancellation, state, job_status_names, FIELD_REQUIRED),
     FIELD_OBJECTS(3, job_cancellation, groups, found_job_fields, struct found_job, 0, LIMIT_QUEUE_GROUPS,
                   FIELD_REQUIRED),
-    FIELD_INT(4, job_cancellation, others, 0, INT64_MAX, 0),
-    FIELD_BOOL(5, job_cancellation, more, FIELD_HIDDEN),
-    FIELD_INT(6, job_cancellation, next, 0, INT64_MAX, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_INT, 4, job_cancellation, others, 0), .max = INT64_MAX, .since = EARLIER_NAMES_SINCE},
+    {FIELD_AT(TYPE_BOOL, 5, job_cancellation, more, FIELD_HIDDEN), .since = EARLIER_NAMES_SINCE},
+    {FIELD_AT(TYPE_INT, 6, job_cancellation, next, FIELD_HIDDEN), .max = INT64_MAX, .since = EARLIER_NAMES_SINCE},
     FIELDS_NAMED("JobCancellation")};
 const struct field cancel_job_fields[] = {
     FIELD_INT(1, cancel_ask, message, 0, INT64_MAX, 0),
