@@ -214,7 +214,7 @@ export class Belfry {
     Promise<Schemas["JobState"]>;
   /** Resolves to the newest message with that `unique_id`. Rejects with 404, and the likely causes, if there is none. */
   findJob(topic: string, uniqueId: string, options?: NameOptions): Promise<Schemas["Message"]>;
-  /** Cancels the job that `findJob` finds. `cancelled` is false if it has finished. */
+  /** Cancels all unfinished jobs with that `unique_id`. `cancelled` is false if all have finished. */
   cancelJobByName(topic: string, uniqueId: string, options?: NameOptions):
     Promise<Schemas["JobCancellation"] & { id: string }>;
   /** A job is acknowledged when `handler` returns, and retried later if it throws. */

@@ -313,7 +313,7 @@ export const operations = {
   deleteWebhook: {"method": "DELETE", "path": "/v1/topics/{topic}/groups/{group}/webhook", "retry": "delete", "sends": null, "query": [], "returnsJson": false, "paged": false},
   getMessage: {"method": "GET", "path": "/v1/topics/{topic}/messages/{id}", "retry": "safe", "sends": null, "query": ["consistency"], "returnsJson": true, "paged": false},
   cancelMessage: {"method": "DELETE", "path": "/v1/topics/{topic}/messages/{id}", "retry": "delete", "sends": null, "query": ["force", "interrupt"], "returnsJson": false, "paged": false},
-  cancelJob: {"method": "POST", "path": "/v1/topics/{topic}/messages/{id}/cancel", "retry": "once", "sends": null, "query": [], "returnsJson": true, "paged": false},
+  cancelJob: {"method": "POST", "path": "/v1/topics/{topic}/messages/{id}/cancel", "retry": "once", "sends": null, "query": ["by_name"], "returnsJson": true, "paged": false},
   promoteMessage: {"method": "POST", "path": "/v1/topics/{topic}/messages/{id}/promote", "retry": "once", "sends": null, "query": [], "returnsJson": true, "paged": false},
   cancelMove: {"method": "DELETE", "path": "/v1/topics/{topic}/moves/{id}", "retry": "safe", "sends": null, "query": [], "returnsJson": true, "paged": false},
   getSchedule: {"method": "GET", "path": "/v1/topics/{topic}/schedules/{name}", "retry": "safe", "sends": null, "query": ["consistency"], "returnsJson": true, "paged": false},

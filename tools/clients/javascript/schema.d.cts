@@ -319,6 +319,7 @@ export interface components {
       /** Format: int64 */
       overlap_ms?: number;
       retry_after_per_tenant?: boolean;
+      concurrency?: number;
     };
     NewApiKey: {
       name: string;
@@ -1848,6 +1849,7 @@ export interface components {
       failed_at?: string;
       secret?: string;
       retry_after_per_tenant?: boolean;
+      concurrency?: number;
     };
     AccountDetails: {
       /** Format: uuid */
@@ -3951,6 +3953,8 @@ export interface components {
         /** @enum {string} */
         state: "delayed" | "ready" | "parked" | "waiting" | "in_flight" | "done" | "dead" | "moved" | "skipped" | "cancelled";
       }[];
+      /** Format: int64 */
+      others?: number;
     };
     Promotion: {
       promoted: boolean;
@@ -15895,7 +15899,9 @@ export interface operations {
   };
   cancelJob: {
     parameters: {
-      query?: never;
+      query?: {
+        by_name?: boolean;
+      };
       header?: never;
       path: {
         /** @example photos */

@@ -217,6 +217,7 @@ PutWebhookBody = TypedDict('PutWebhookBody', {
     'retry_ms': NotRequired['int'],
     'overlap_ms': NotRequired['int'],
     'retry_after_per_tenant': NotRequired['bool'],
+    'concurrency': NotRequired['int'],
 })
 NewApiKey = TypedDict('NewApiKey', {
     'name': 'str',
@@ -1284,6 +1285,7 @@ Webhook = TypedDict('Webhook', {
     'failed_at': NotRequired['str'],
     'secret': NotRequired['str'],
     'retry_after_per_tenant': NotRequired['bool'],
+    'concurrency': NotRequired['int'],
 })
 AccountDetails = TypedDict('AccountDetails', {
     'id': 'str',
@@ -2341,6 +2343,7 @@ JobCancellation = TypedDict('JobCancellation', {
     'cancelled': 'bool',
     'state': "Literal['delayed', 'ready', 'parked', 'waiting', 'in_flight', 'done', 'dead', 'moved', 'skipped', 'cancelled']",
     'groups': 'list[JobCancellationGroupsItem]',
+    'others': NotRequired['int'],
 })
 Promotion = TypedDict('Promotion', {
     'promoted': 'bool',
@@ -4848,9 +4851,9 @@ class Api:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
         self._call('cancel_message', {'topic': topic, 'id': id, 'force': force, 'interrupt': interrupt}, None, headers)
 
-    def cancel_job(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> JobCancellation:
+    def cancel_job(self, topic: str, id: str, *, by_name: bool | None = None, headers: Mapping[str, str] | None = None) -> JobCancellation:
         'Cancel a job unless it has finished (POST /v1/topics/{topic}/messages/{id}/cancel)'
-        return cast('JobCancellation', self._call('cancel_job', {'topic': topic, 'id': id}, None, headers))
+        return cast('JobCancellation', self._call('cancel_job', {'topic': topic, 'id': id, 'by_name': by_name}, None, headers))
 
     def promote_message(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> Promotion:
         'Make a delayed message available now (POST /v1/topics/{topic}/messages/{id}/promote)'
@@ -6442,9 +6445,9 @@ class AsyncApi:
         'Cancel a delayed message, or erase any (DELETE /v1/topics/{topic}/messages/{id})'
         await self._call('cancel_message', {'topic': topic, 'id': id, 'force': force, 'interrupt': interrupt}, None, headers)
 
-    async def cancel_job(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> JobCancellation:
+    async def cancel_job(self, topic: str, id: str, *, by_name: bool | None = None, headers: Mapping[str, str] | None = None) -> JobCancellation:
         'Cancel a job unless it has finished (POST /v1/topics/{topic}/messages/{id}/cancel)'
-        return cast('JobCancellation', await self._call('cancel_job', {'topic': topic, 'id': id}, None, headers))
+        return cast('JobCancellation', await self._call('cancel_job', {'topic': topic, 'id': id, 'by_name': by_name}, None, headers))
 
     async def promote_message(self, topic: str, id: str, *, headers: Mapping[str, str] | None = None) -> Promotion:
         'Make a delayed message available now (POST /v1/topics/{topic}/messages/{id}/promote)'
