@@ -4,7 +4,8 @@
  * CORES=N          The machine has so many cores.
  * OWN_FILE_CACHE   As on ZFS, reads and advice add no page to the page cache: only a fault through the map does.
  * BLIND_MINCORE    No page ever counts as in memory.
- * NO_EVICTION      Every page counts as in memory, unless one of the two above is set.
+ * EVICTED=FILE     The same while that file exists.
+ * NO_EVICTION      Every page counts as in memory, unless one of the three above says otherwise.
  * OLD_MADVISE      MADV_POPULATE_READ and MADV_REMOVE fail, as before Linux 5.14 and under gVisor. */
 #include <errno.h>
 #include <fcntl.h>
@@ -71,7 +72,8 @@ static void find_mapped(uintptr_t first, size_t count, unsigned char *out)
 int hooked_mincore(void *start, size_t len, unsigned char *out)
 {
     size_t page = (size_t)sysconf(_SC_PAGESIZE), count = (len + page - 1) / page;
-    if (getenv("BLIND_MINCORE") != NULL) {
+    const char *evicted = getenv("EVICTED");
+    if (getenv("BLIND_MINCORE") != NULL || (evicted != NULL && real_access(evicted, F_OK) == 0)) {
         memset(out, 0, count);
     } else if (getenv("OWN_FILE_CACHE") != NULL) {
         find_mapped((uintptr_t)start / page, count, out);

@@ -60,6 +60,7 @@ struct cold_replicas {
     atomic_bool is_report_due;
     atomic_uint_fast64_t pages_total, rehearsed_pages[LAYOUT_PARTITIONS_MAX + 1];
     bool has_applied; /* the state writer's alone */
+    bool was_cold;    /* at the last tick */
     /* Under the lock of cold_node_report. */
     struct log_position own_missed;
     struct buf costs; /* for the next report */
@@ -261,10 +262,13 @@ static void on_report(struct node_worker *worker, const struct link_hello *from,
 /* It follows the tick of cold_reads.c. */
 static void tick(struct node_worker *worker)
 {
-    atomic_store(&replicas_of(worker->node)->has_scanned, true);
-    if (cold_reads_are_possible(worker->node) && (renewals_are_due(worker) || tick_links_are_unsettled(worker))) {
+    struct cold_replicas *replicas = replicas_of(worker->node);
+    const bool is_cold = cold_reads_are_possible(worker->node);
+    atomic_store(&replicas->has_scanned, true);
+    if (is_cold ? renewals_are_due(worker) || tick_links_are_unsettled(worker) : replicas->was_cold) {
         send_report(worker);
     }
+    replicas->was_cold = is_cold;
 }
 
 static void turn_end(struct node_worker *worker)

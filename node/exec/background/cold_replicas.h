@@ -1,7 +1,8 @@
 /* Which replicas are partly on disk, how far they have applied their logs, and what background commands cost them.
  *
  * A leader may have pages in memory that a follower lacks. So a node whose state is partly on disk reports to all
- * others: twice a second, and whenever it has applied a background command. Any other node is silent. */
+ * others: twice a second, and whenever it has applied a background command. Once it is in memory again, it sends one
+ * empty report, or leaders would wait for it until its last report has expired. Any other node is silent. */
 #ifndef BELFRY_BACKGROUND_COLD_REPLICAS_H
 #define BELFRY_BACKGROUND_COLD_REPLICAS_H
 

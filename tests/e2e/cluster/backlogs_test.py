@@ -3,6 +3,7 @@ import contextlib
 import itertools
 import threading
 import time
+from pathlib import Path
 
 import pytest
 
@@ -192,3 +193,27 @@ def test_a_move_waits_for_a_silent_target_and_holds_up_nothing_else(count, paddi
         wait_for(owner, far, "messages", count)
         assert numbers_in(owner, far) == list(range(count))
         assert ok(owner.get(SOURCE + "/moves"))["moves"][0]["status"] == "completed"
+
+
+def test_a_replica_that_is_in_memory_again_holds_up_no_backlog():
+    with contextlib.closing(Cluster(3, *FLAGS, start=False)) as cluster:
+        for each in cluster.nodes:
+            each.prefix = ["env", f"EVICTED={each.data}.evicted"]
+        cluster.start()
+        cluster.wait("the leaders are spread", lambda: min(cluster.wait_led(PARTITIONS + 1)) >= 2, 120)
+        node = cluster.nodes[cluster.leader(partition_of_name("source", PARTITIONS))]
+        follower = next(other for other in cluster.nodes if other is not node)
+        owner, evicted = node.signup("owner"), Path(f"{follower.data}.evicted")
+        for topic in SOURCE, TARGET, GROUP:
+            ok(owner.put(topic, {}))
+        fill(owner, count=1000)
+        with writing(node) as ticks:
+            evicted.touch()
+            wait("it is partly on disk", lambda: follower.metric("belfry_state_partly_on_disk") == 1)
+            time.sleep(1)  # it reports twice a second
+            evicted.unlink()
+            wait("it is in memory", lambda: follower.metric("belfry_state_partly_on_disk") == 0, 60, TICK_S)
+            ticks.clear()
+            ok(owner.post(SOURCE + "/moves", {"group": "g", "to": "target"}))
+            wait_for(owner, TARGET, "messages", 1000)
+        assert len(ticks) < 30
