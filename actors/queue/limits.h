@@ -53,9 +53,9 @@
 #define LIMIT_QUEUE_MOVE_BYTES 16384      /* a message counts as one more move or look for so many bytes */
 #define LIMIT_QUEUE_SPLIT_MS 1000         /* an erased message stays in its run for so long; then that is split */
 #define LIMIT_QUEUE_DUE_ALONE 2000        /* of what is due, in one command; a crowd has half of it */
-#define LIMIT_QUEUE_DUE_BESIDE 200        /* the same beside other work, divided by the alarms at work in the node */
-#define LIMIT_QUEUE_DUE_SENDS 800         /* the same if a move or a dead letter is due first */
+#define LIMIT_QUEUE_DUE_BESIDE 800        /* the same beside other work, divided by the alarms at work in the node */
 #define LIMIT_QUEUE_DUE_MIN 40            /* however many alarms are at work */
+#define LIMIT_QUEUE_DUE_TICK 200          /* a backlog's least pace in 10 ms, and its most while the relay is behind */
 #define LIMIT_METRICS_ROWS 200            /* topics, and groups, with lines of their own in /metrics: the largest */
 #define LIMIT_CREDIT_DEFAULT 10           /* messages on their way to a subscriber */
 #define LIMIT_CREDIT_TRIES 100

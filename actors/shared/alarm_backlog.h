@@ -1,10 +1,22 @@
-/* The last two steps of an alarm whose command does not say whether it has left work (alarm_in.more). The command must
- * make progress whenever the alarm is due. */
+/* How an alarm reports a backlog (node/exec/background/alarms.h). */
 #ifndef BELFRY_ACTORS_SHARED_ALARM_BACKLOG_H
 #define BELFRY_ACTORS_SHARED_ALARM_BACKLOG_H
 
 #include "actors/kind.h"
 
+/* alarm_in.more points into this. */
+struct alarm_report {
+    bool more;
+    unsigned ticks; /* the run has done the work of so many fast ticks; 0: of one */
+};
+
+static inline struct alarm_report *alarm_report_of(const struct alarm_in *in)
+{
+    return container_of(in->more, struct alarm_report, more);
+}
+
+/* The last two steps of an alarm whose command does not say whether it has left work. The command must make progress
+ * whenever the alarm is due. */
 static inline enum err step_await_alarm_command(struct procedure *p)
 {
     procedure_applied(p, ((const struct alarm_in *)p->in)->partition, p->answer.index);

@@ -6,6 +6,7 @@
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/services/page_budget.h"
+#include "actors/shared/alarm_backlog.h"
 #include "actors/window.h"
 
 /* A message that leaves for another topic counts as six moves or more, but takes no longer than two. */
@@ -14,7 +15,7 @@ static unsigned size_beside_others(struct rows *rows, bool dates)
     struct bytes key, value;
     const bool sends = !dates && rows_seek_ge(rows, TABLE_QUEUE_TIME, BYTES_NONE, &key, &value) == OK && key.len > 8 &&
                        (key.ptr[8] == TIME_MOVE || key.ptr[8] == TIME_DEAD);
-    return sends ? LIMIT_QUEUE_DUE_SENDS : LIMIT_QUEUE_DUE_BESIDE;
+    return sends ? LIMIT_QUEUE_DUE_ALONE : LIMIT_QUEUE_DUE_BESIDE;
 }
 
 /* The rows may be old: they only decide the command's size. */
@@ -30,13 +31,14 @@ static enum err run_due_table(struct procedure *p, bool dates)
         TRY(relay_is_behind(rows, &state->relay_is_behind));
     }
     if (state->relay_is_behind) {
-        max = MIN(max, (unsigned)LIMIT_QUEUE_DUE_BESIDE);
+        max = MIN(max, (unsigned)LIMIT_QUEUE_DUE_TICK);
     }
     if (state->relay_is_behind && CLUSTER_KNOWS(p->known, MOVE_RELAY_SINCE)) {
         FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, relay_is_behind, true);
     }
-    FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, max,
-              procedure_batch_size(p, (struct batch_size_request){KIND_QUEUE, QUEUE_DO_RUN_DUE, in->partition, max}));
+    max = procedure_batch_size(p, (struct batch_size_request){KIND_QUEUE, QUEUE_DO_RUN_DUE, in->partition, max});
+    alarm_report_of(in)->ticks = max * in->others / LIMIT_QUEUE_DUE_TICK;
+    FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, max, max);
     FIELD_SET(run_due_ask_fields, &ask, struct run_due_ask, dates, dates);
     procedure_command(p, KIND_QUEUE, QUEUE_DO_RUN_DUE, (struct address){in->partition, BYTES_LIT("times")}, &ask,
                       false);

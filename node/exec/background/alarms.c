@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "actors/shared/alarm_backlog.h"
 #include "node/core/damage.h"
 #include "node/core/disabled_operations.h"
 #include "node/core/snapshot.h"
@@ -17,7 +18,7 @@
 #include "node/time/stamp.h"
 
 enum { AGAIN_MS = 200 /* pause after a failure */, ALONE_MS = 1000 };
-enum { SLICE_MS = 5 }; /* of each fast tick's interval (alarms.h) */
+enum { PERIOD_MS = 6 * FAST_TICK_MS, SLICE_MS = 20 }; /* alarms.h */
 
 struct alarm_entry {
     const struct kind *kind;
@@ -28,6 +29,7 @@ struct alarm_entry {
     int64_t not_before_ms; /* set after a failure; on the boot clock */
     uint64_t entries;      /* entries that this node had applied at the last run */
     int64_t alone_ms;      /* from then on the alarm has the node for itself; on the boot clock */
+    int64_t next_tick_ms;  /* the first fast tick that no run has used up; on the boot clock */
     struct alarm_run *run; /* NULL: the alarm does not run */
     bool more;             /* the last run said that more is due */
     struct failure_streak streak;
@@ -53,8 +55,8 @@ struct alarm_run {
     struct arena arena;
     struct alarm_in in;
     struct alarm_entry *entry;
-    bool more;
-    int64_t continues_until_ms; /* the next run may follow immediately; on the boot clock */
+    struct alarm_report report;
+    int64_t began_ms; /* on the boot clock */
 };
 
 /* The module's state: alarms of all partitions. */
@@ -141,6 +143,21 @@ static void run_free(struct alarm_run *run)
     free(run);
 }
 
+/* When an alarm with a backlog may run again. */
+static int64_t backlog_due_ms(const struct alarm_entry *entry, int64_t boot_ms)
+{
+    return boot_ms >= entry->alone_ms || boot_ms % PERIOD_MS < SLICE_MS ? boot_ms : entry->next_tick_ms;
+}
+
+/* A run's work counts only in its own period. */
+static void use_up_ticks(const struct alarm_run *run, int64_t boot_ms)
+{
+    const int64_t first_ms = MAX(run->entry->next_tick_ms, run->began_ms - run->began_ms % FAST_TICK_MS);
+    const int64_t ticks = MAX(1U, run->report.ticks);
+    const int64_t next_ms = MIN(first_ms + ticks * FAST_TICK_MS, tick_grid_after(run->began_ms, PERIOD_MS));
+    run->entry->next_tick_ms = MAX(next_ms, tick_grid_after(boot_ms, FAST_TICK_MS));
+}
+
 static void run_done(struct call *call)
 {
     struct alarm_run *run = container_of(call, struct alarm_run, call);
@@ -154,11 +171,12 @@ static void run_done(struct call *call)
         failure_streak_add(node, &entry->streak, work, call->err);
         partition->alarms->has_streaks = true;
     }
-    set_more(node, entry, run->more);
+    set_more(node, entry, run->report.more);
     if (!entry->more) { /* the next due time must come from a snapshot that has this run's changes */
         partition->alarms->after = atomic_load_explicit(&partition->commit, memory_order_acquire);
     }
-    if (entry->more && call->err == OK && clock_boot_ms(node->clock) < run->continues_until_ms) {
+    if (entry->more && call->err == OK) {
+        use_up_ticks(run, clock_boot_ms(node->clock));
         tick_no_later_than(call->worker, &partition->alarms->timer, call->worker->worker.now_ms);
     } else {
         tick_soon(partition->alarms);
@@ -178,9 +196,9 @@ static void run(struct partition *partition, struct alarm_entry *entry, int64_t 
     if (entries - entry->entries > 1) { /* one entry is the alarm's own */
         entry->alone_ms = boot_ms + ALONE_MS;
     }
-    run->continues_until_ms = boot_ms < entry->alone_ms ? boot_ms - boot_ms % FAST_TICK_MS + SLICE_MS : INT64_MAX;
+    run->began_ms = boot_ms;
     bool beside = boot_ms < entry->alone_ms && late_ms < LIMIT_ALARM_LATE_MS;
-    run->in = (struct alarm_in){partition->number, beside ? at_work : 0, &run->more};
+    run->in = (struct alarm_in){partition->number, beside ? at_work : 0, &run->report.more};
     entry->entries = entries;
     run->call = (struct call){.worker = partition->home,
                               .kind = entry->kind,
@@ -281,7 +299,7 @@ static void run_due(struct partition *partition, bool known)
         if (entry->run != NULL || !(entry->more || (known && late_ms >= -SLOW_TICK_MS))) {
             continue;
         }
-        int64_t due_ms = MAX(entry->more ? boot_ms : boot_ms - late_ms, entry->not_before_ms);
+        int64_t due_ms = MAX(entry->more ? backlog_due_ms(entry, boot_ms) : boot_ms - late_ms, entry->not_before_ms);
         if (due_ms > boot_ms) {
             tick_at(alarms, due_ms);
         } else if (upgrade_check(node, kind_op(entry->kind, entry->alarm->op)->since) == OK) {

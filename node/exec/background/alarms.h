@@ -1,10 +1,12 @@
 /* Runs alarms: work of the kinds that is due at a time (actors/kind.h). Only the leader of a partition does this.
  *
  * An alarm runs at most once in a fast tick, so that under load one run serves many commands. That is too slow for a
- * backlog, but running without a pause would put a background command ahead of every client's write. So a run that
- * reports a backlog (alarm_in.more) is followed immediately only if it ends within SLICE_MS of its fast tick, or while
- * the node applies nothing else. All alarms use the same slice, so the rest of the interval belongs to clients. A
- * failed run always waits. */
+ * backlog. But a client's write waits for any command ahead of it, even a small one, so the median write is only fast
+ * if most of the time there is none. Therefore backlogs (alarm_in.more) are worked off together, without a pause, in
+ * the first SLICE_MS of each PERIOD_MS. These runs use up the period's ticks, large ones several (struct alarm_report).
+ * After the slice an alarm runs only in the ticks that it has left, so a slow disk gets a tick's work in each tick.
+ *
+ * An alarm never pauses while the node applies nothing else. A failed run always waits. */
 #ifndef BELFRY_ALARMS_H
 #define BELFRY_ALARMS_H
 

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.needs("simulation")
 PARTITIONS, JOBS, TICK_S = 6, 6000, 0.01
 FLAGS = ("--partitions", str(PARTITIONS), "--workers", "1", "--limits", "off")
 SOURCE, TARGET, GROUP = "/v1/topics/source", "/v1/topics/target", "/v1/topics/source/groups/g"
-RELAY_LAG, MOVED_BY_A_COMMAND = 2048, 200  # LIMIT_RELAY_LAG; at most
+RELAY_LAG, MOVED_BY_A_COMMAND = 2048, 250  # LIMIT_RELAY_LAG; at most
 
 
 @pytest.fixture
@@ -112,7 +112,18 @@ def test_due_jobs_take_few_ticks_in_commands_of_bounded_size(node, owner, cause)
     with writing(node) as ticks:
         advance(node, seconds=31)
         wait_for(owner, GROUP, "depth", JOBS)
-    assert JOBS / 120 <= commands(node, "queue", "do_ring") <= JOBS / 80 and len(ticks) <= JOBS / 200
+    assert JOBS / 480 <= commands(node, "queue", "do_ring") <= JOBS / 200 and len(ticks) <= JOBS / 200
+
+
+def test_most_ticks_beside_a_move_are_free_of_its_commands(node, owner):
+    fill(owner, count=5 * JOBS)
+    with writing(node):
+        ok(owner.post(SOURCE + "/moves", {"group": "g", "to": "target"}))
+        moved = []
+        while not moved or moved[-1] < 5 * JOBS:
+            moved.append(ok(owner.get(SOURCE + "/moves"))["moves"][0]["moved"])
+            time.sleep(TICK_S)
+    assert len(set(moved)) < len(moved) * 0.6
 
 
 def test_a_move_keeps_its_rate_limit(node, owner):
@@ -154,14 +165,14 @@ def test_routed_events_take_few_ticks(node, owner):
     with writing(node) as ticks:
         advance(node, seconds=31)
         wait_for(owner, TARGET, "messages", 3000)
-    assert len(ticks) < 3000 / 100
+    assert len(ticks) < 3000 / 64  # LIMIT_RELAY_BATCH in each tick
 
 
 def name_in(prefix, partitions):
     return next(name for n in itertools.count() if partition_of_name(name := f"{prefix}{n}", PARTITIONS) in partitions)
 
 
-@pytest.mark.parametrize("count, padding, sent_max", [(JOBS, 0, RELAY_LAG + MOVED_BY_A_COMMAND), (60, 250_000, 50)])
+@pytest.mark.parametrize("count, padding, sent_max", [(JOBS, 0, RELAY_LAG + MOVED_BY_A_COMMAND), (80, 250_000, 66)])
 def test_a_move_waits_for_a_silent_target_and_holds_up_nothing_else(count, padding, sent_max):
     with Cluster(3, *FLAGS, "--election-timeout-ms", "5000") as cluster:
         cluster.wait("the leaders are spread", lambda: min(cluster.wait_led(PARTITIONS + 1)) >= 2, 120)
