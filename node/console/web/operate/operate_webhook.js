@@ -42,8 +42,9 @@ function WebhookForm({ topic, group, hook, saved, close }) {
     label=${say("group")} required pattern=".*[^\\s.].*" error=${explainField(problem, "name")} />`}
       <${Name} name="url" type="url" label=${say("webhookUrl")} required defaultValue=${hook?.url}
         error=${explainField(problem, "url")} />
-      <${Field} name="concurrency" type="number" min="1" max=${CONCURRENCY_MAX} required defaultValue=${shownConcurrency}
-        label=${say("webhookConcurrency")} error=${explainField(problem, "concurrency")} /></div>
+      <${Field} name="concurrency" type="number" min="1" max=${CONCURRENCY_MAX} required
+        defaultValue=${shownConcurrency} label=${say("webhookConcurrency")}
+        error=${explainField(problem, "concurrency")} /></div>
     <${Refusal} problem=${problem} fields=${["name", "url", "concurrency"]} />
     <${FormButtons} busy=${busy} text=${say(!group ? "create" : hook?.disabled_at ? "resumeWebhook" : "save")}
       close=${close} /></form>${share}`
