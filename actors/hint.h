@@ -27,7 +27,8 @@ enum probe_id {
     PROBE_TENANTS,        /* topic, group, input (one tenant, optional) */
     PROBE_LOG_FILTER,     /* from, input (a Bloom filter of channels), limit (bytes of messages) */
     PROBE_CHANGE,         /* id: a row of the message log, with its message */
-    PROBE_ACTIVITY        /* account, input (an activity): what its event shows. Since protocol 8 */
+    PROBE_ACTIVITY,       /* account, input (an activity): what its event shows. Since protocol 8 */
+    PROBE_JOB_NAME        /* topic, input (digests of a unique_id): their newest messages. Since protocol 9 */
 };
 
 /* The arguments of all probes. Zero means absent. */

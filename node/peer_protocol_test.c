@@ -393,6 +393,7 @@ static void describe_touched(struct buf *out)
     add_example(out, "filter of a channel", &bits);
     add_table(out, "log scan", peer_table_log_scan);
     ADD_CONSTANT(out, PROBE_ACTIVITY);
+    ADD_CONSTANT(out, PROBE_JOB_NAME);
 }
 
 static void describe_subscribe(struct buf *out)

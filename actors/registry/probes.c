@@ -28,6 +28,7 @@ static enum err (*const probes[])(const struct probe *probe,
                                                               [PROBE_DELIVERY] = probe_delivery,
                                                               [PROBE_GROUP_STATS] = probe_group_stats,
                                                               [PROBE_BROWSE] = probe_browse,
+                                                              [PROBE_JOB_NAME] = probe_job_name,
                                                               [PROBE_TENANTS] = probe_tenants,
                                                               [PROBE_SPACE_EXPORT] = probe_space_export};
 

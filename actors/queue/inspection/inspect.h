@@ -47,6 +47,12 @@ size_t inspect_limit_of(int64_t given);
 enum err dead_letter_message(struct message_reader *reader, uint64_t number, struct bytes row,
                              struct queue_message *out) MUST_USE;
 
+/* ---- inspect_messages.c ---- */
+
+/* The newest message whose unique_id has this digest. Errors: ERR_NOT_FOUND. */
+enum err inspect_find_by_digest(struct rows *rows, uint64_t tid, const uint8_t *digest,
+                                struct queue_message *out) MUST_USE;
+
 /* ---- inspect_topic.c ---- */
 
 void inspect_add_numbers(struct topic_out *out, const struct topic_state *state);

@@ -1,14 +1,14 @@
 /* Lists a topic's messages, or shows one by its id or its unique_id. */
 #include "actors/queue/inspection/inspect.h"
 
+#include "actors/hint.h"
 #include "actors/queue/interface/message_encode.h"
 #include "actors/queue/procedures/client.h"
 #include "node/base/json_out.h"
 
-/* Finds a message of the shard at hand, also a delayed one. Errors: ERR_NOT_FOUND. */
-static enum err find_message(struct procedure *p, uint64_t tid, uint64_t id, struct queue_message *out)
+/* Also finds a delayed one. Errors: ERR_NOT_FOUND. */
+static enum err find_message(struct rows *rows, uint64_t tid, uint64_t id, struct queue_message *out)
 {
-    struct rows *rows = inspect_shard_rows(p);
     struct queue_key delayed = queue_key(tid, ROW_DELAYED);
     struct bytes row;
     uint64_t number;
@@ -29,15 +29,20 @@ static struct message_name name_of(const struct browse_in *in)
     return (struct message_name){.unique_id = in->unique_id, .tenant = in->tenant, .key = in->key};
 }
 
+enum err inspect_find_by_digest(struct rows *rows, uint64_t tid, const uint8_t *digest, struct queue_message *out)
+{
+    struct queue queue = {.rows = rows, .tid = tid};
+    uint64_t id;
+    TRY(unique_newest_find(&queue, digest, &id));
+    return find_message(rows, tid, id, out);
+}
+
 /* A topic may ignore the tenant or the key in a digest, so both are compared: a caller who names a tenant never gets
  * another tenant's job. Errors: ERR_NOT_FOUND. */
 static enum err find_named(struct procedure *p, const uint8_t *digest, uint64_t tid, struct queue_message *out)
 {
     const struct message_name name = name_of(p->in);
-    struct queue queue = {.rows = inspect_shard_rows(p), .tid = tid};
-    uint64_t id;
-    TRY(unique_newest_find(&queue, digest, &id));
-    TRY(find_message(p, tid, id, out));
+    TRY(inspect_find_by_digest(inspect_shard_rows(p), tid, digest, out));
     if (name.tenant.len > 0 && out->tenant_hash != queue_message_key_hash(name.tenant)) {
         return ERR_NOT_FOUND;
     }
@@ -62,12 +67,20 @@ static enum err end_with_hint(struct procedure *p, const struct topic *topic)
     return procedure_done(p);
 }
 
+/* Leaves the digests to try in `item`. A tenant's job may be older than a change of scope_by_tenant. */
 static enum err named_read(struct procedure *p)
 {
     struct client *st = p->state;
-    const struct name_location location = message_name_locate(&st->handle.topic, name_of(p->in));
+    const struct message_name name = name_of(p->in);
+    struct topic topic = st->handle.topic;
+    const struct name_location location = message_name_locate(&topic, name);
+    uint8_t digests[2][UNIQUE_DIGEST_BYTES];
+    memcpy(digests[0], location.digest, sizeof digests[0]);
+    topic.scope_by_tenant = !topic.scope_by_tenant;
+    const struct name_location earlier = message_name_locate(&topic, name);
+    memcpy(digests[1], earlier.digest, sizeof digests[1]);
     st->shard = location.shard;
-    st->item = arena_copy(p->arena, bytes_of(location.digest, sizeof location.digest));
+    st->item = arena_copy(p->arena, bytes_of(digests, name.tenant.len > 0 ? sizeof digests : sizeof digests[0]));
     procedure_read(p, client_partition(p, st->shard));
     return OK;
 }
@@ -80,13 +93,11 @@ static enum err named_inspect(struct procedure *p)
     struct queue_message message;
     struct topic_state state;
     uint64_t tid;
+    HINT(inspect_shard_rows(p), PROBE_JOB_NAME, .topic = in->topic, .input = st->item);
     TRY(inspect_open_shard(p, &tid, &state));
-    enum err err = find_named(p, st->item.ptr, tid, &message);
-    if (err == ERR_NOT_FOUND && in->tenant.len > 0) { /* it may be older than a change of that setting */
-        struct topic earlier = st->handle.topic;
-        earlier.scope_by_tenant = !earlier.scope_by_tenant;
-        const struct name_location location = message_name_locate(&earlier, name_of(in));
-        err = find_named(p, location.digest, tid, &message);
+    enum err err = ERR_NOT_FOUND;
+    for (size_t at = 0; at < st->item.len && err == ERR_NOT_FOUND; at += UNIQUE_DIGEST_BYTES) {
+        err = find_named(p, st->item.ptr + at, tid, &message);
     }
     if (err != OK) {
         return err == ERR_NOT_FOUND ? end_with_hint(p, &st->handle.topic) : err;
@@ -161,7 +172,7 @@ static enum err queue_message_inspect(struct procedure *p)
     uint64_t tid;
     struct queue_message message;
     TRY(inspect_open_shard(p, &tid, &state));
-    TRY(find_message(p, tid, st->at, &message));
+    TRY(find_message(inspect_shard_rows(p), tid, st->at, &message));
     p->reply->type = "application/json";
     json_message(p, client_partition(p, st->shard), &message, NULL);
     return procedure_done(p);

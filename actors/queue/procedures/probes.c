@@ -2,10 +2,12 @@
 #include "actors/queue/procedures/probes.h"
 
 #include "actors/queue/inspection/holds.h"
+#include "actors/queue/inspection/inspect.h"
 #include "actors/queue/interface/shard_choice.h"
 #include "actors/queue/interface/survey_procedure.h"
 #include "actors/queue/limits.h"
 #include "actors/queue/procedures/client.h"
+#include "actors/queue/reducers/unique.h"
 #include "actors/queue/rows/fork_note.h"
 #include "actors/queue/rows/last_error.h"
 #include "actors/shared/page.h"
@@ -215,4 +217,17 @@ enum err probe_browse(const struct probe *probe, const struct hint *hint)
         from = DEAD_CURSOR_RETURNED;
     }
     return read_dead(&shard, queue_group_key(shard.tid, gid, ROW_RETURNED), from - DEAD_CURSOR_RETURNED, &room);
+}
+
+enum err probe_job_name(const struct probe *probe, const struct hint *hint)
+{
+    struct shard shard;
+    struct queue_message message;
+    enum err err = ERR_NOT_FOUND;
+    TRY(open_shard(probe->rows, hint, &shard));
+    for (size_t at = 0; at + UNIQUE_DIGEST_BYTES <= hint->input.len && err == ERR_NOT_FOUND;
+         at += UNIQUE_DIGEST_BYTES) {
+        err = inspect_find_by_digest(shard.rows, shard.tid, hint->input.ptr + at, &message);
+    }
+    return err == ERR_NOT_FOUND ? OK : err;
 }

@@ -8,6 +8,7 @@ enum err probe_group(const struct probe *probe, const struct hint *hint);
 enum err probe_delivery(const struct probe *probe, const struct hint *hint);
 enum err probe_group_stats(const struct probe *probe, const struct hint *hint);
 enum err probe_browse(const struct probe *probe, const struct hint *hint);
+enum err probe_job_name(const struct probe *probe, const struct hint *hint);
 enum err probe_tenants(const struct probe *probe, const struct hint *hint);
 
 struct received;
