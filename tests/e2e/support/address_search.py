@@ -213,7 +213,7 @@ class Sequence:
     def check_invitation(self, account_id: str) -> Steps:
         username, mailbox = self.invitations[account_id]
         reader, = (who for who in self.people if who.mailbox == mailbox)
-        self.resend_to(reader, username)
+        self.resend_to(reader, username, mailbox)
         yield None
         self.accept(reader)
         holders = self.search.root.items("/v1/users?email=" + quote(mailbox))
@@ -349,10 +349,14 @@ class Sequence:
 
     def resend_invitation(self, who: Person) -> None:
         if self.invitations:
-            self.resend_to(who, self.random.choice(list(self.invitations.values()))[0])
+            self.resend_to(who, *self.random.choice(list(self.invitations.values())))
 
-    def resend_to(self, who: Person, username: str) -> None:
-        ok(self.call(who, "resend an invitation", f"POST /users/{username}/invitation", token=self.search.root.token))
+    def resend_to(self, who: Person, username: str, mailbox: str) -> None:
+        root = self.search.root
+        is_taken = any(holder["email_verified"] for holder in root.items("/v1/users?email=" + quote(mailbox)))
+        response = self.call(who, "resend an invitation", f"POST /users/{username}/invitation", token=root.token)
+        if response.status != (409 if is_taken else 204):
+            self.report("an invitation is not resent exactly if nobody has verified its address")
 
     def revoke_invitation(self, who: Person) -> None:
         """Also tries accounts that are not invited, or no longer."""

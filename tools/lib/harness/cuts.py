@@ -32,7 +32,7 @@ COMMANDS_MAX = 1024  # this and the offsets: struct cut_file
 _COMMANDS_AT, _IGNORED_AT = 8, 8 + 8 * COMMANDS_MAX
 _COMMAND = struct.Struct("<BBHI")
 # What an idle node writes, at times that no test controls. tests/e2e/tooling/cuts_test.py checks that this is all.
-_SYSTEM_KIND, _SYSTEM_UNPROMPTED = 1, (2, 20, 30, 40, 50)  # add_key, tick, members, run, layout
+_SYSTEM_KIND, _SYSTEM_UNPROMPTED = 1, (2, 20, 30, 40, 42, 50)  # add_key, tick, members, run, record_term, layout
 _PERIODIC_KINDS = (41, 60, 61)  # backfill, rotation, expiry
 _RESET_ARRIVES_S = 0.02
 
