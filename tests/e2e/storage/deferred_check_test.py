@@ -243,6 +243,7 @@ def test_a_kill_does_not_erase_what_a_request_has_found(stopped):
     assert not start_defers(stopped) and stopped.metric("belfry_corrupt") == 1
 
 
+@pytest.mark.real_time("in the simulation, a write does not change a file's time")
 def test_the_start_checks_first_after_a_program_has_written_to_the_state(ended):
     """As an interrupted `rsync --inplace` does, it keeps the inode, the meta pages and the free list."""
     pages = StatePages(ended.data)
