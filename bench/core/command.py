@@ -57,8 +57,6 @@ def add_common_flags(parser: argparse.ArgumentParser, rows: Sequence[str]) -> No
     add("--rows", type=some_of(rows), metavar="NAME,...", help="only these rows of the workloads")
     add("--rounds", type=positive, metavar="N", help="default: by row")
     add("--seconds", type=positive, metavar="S", help="of a round; default: by row")
-    add("--alternate", action="store_true",
-        help="the systems take turns also in rows whose loads leave work behind; for comparing two builds")
     add("--peer-rounds", type=positive, metavar="N", help="at most so many rounds for other systems")
     add("--peer-seconds", type=positive, metavar="S", help="at most so long a round for other systems")
     add = parser.add_argument_group("conditions").add_argument

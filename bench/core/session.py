@@ -143,8 +143,6 @@ class Session:
 
     def measure(self, workload: str, row: Row) -> Measured:
         systems = self.systems(row)
-        if self.options.alternate and row.order is Order.CONSECUTIVE:
-            row = dataclasses.replace(row, order=Order.ALTERNATING)
         self.pool.close(lambda key: key[0] not in [system.name for system in systems])
         if free_gib() < self.options.free_gib:
             self.pool.close()

@@ -27,7 +27,7 @@ from peers.valkey import Valkey
 PROGRAMS = ["bench_queue_load", "bench_store_load"]
 CLUSTERS = [Etcd, Postgresql]
 RATE, DATED_RATE = 200, 500
-KEYED_S, TWO_FLUSHES_S = 30, 65
+KEYED_S, FLUSHED_S = 30, 35
 FAILOVERS = 9
 AGE_MARGIN = 13 / 12  # request ids live as long as the keys of publishes, and their expiry must be under way
 WRITERS, RETRY_MS, FAULT_AT_S, WRITING_S = 16, 100, 0.5, 1.5
@@ -154,12 +154,13 @@ def evicting(store: Store, pages: int) -> Iterator[None]:
 
 
 def dated_latency(trial: Trial) -> Figures:
-    """On a store that has had the load of `write_keyed`, for long enough that belfry flushes each partition twice."""
+    """The warm-up fills the store as `write_keyed` does. In each round, belfry flushes each partition."""
     store = trial.kept(Store)
     routes = dated_routes(trial, store)
     with evicting(store, trial.options.evict_pages):
-        load_with_checkpoint(trial, store, routes, aging_seconds(trial) + min(KEYED_S, trial.seconds))
-        store.drain()
+        if trial.is_warm_up:
+            load_with_checkpoint(trial, store, routes, aging_seconds(trial))
+            store.drain()
         yield from latency(trial, "dated write", store, routes, DATED_RATE)
 
 
@@ -198,4 +199,4 @@ ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], seconds=3),
         tails.row("write_latency", write_latency, CLUSTERS),
         Row("write", write, CLUSTERS, seconds=5),
         Row("write_keyed", write_keyed, [Postgresql], rounds=1, seconds=KEYED_S, order=Order.CONSECUTIVE),
-        Row("dated_latency", dated_latency, [Postgresql], rounds=1, seconds=TWO_FLUSHES_S, order=Order.CONSECUTIVE)]
+        Row("dated_latency", dated_latency, [Postgresql], rounds=3, seconds=FLUSHED_S, warm_up_seconds=1)]
