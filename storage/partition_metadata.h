@@ -3,8 +3,12 @@
  *   how many numbers follow (1) | the numbers (8 each) | of each table that has rows, in order: its id (1) | rows (6)
  *
  * All numbers are little endian. A later version may add numbers at the end of the first part. A reader skips numbers
- * that it does not know, and takes missing ones for 0; so the unused notes of terms are left out. With 200 tables in
- * use the metadata still fits into a leaf of LMDB. */
+ * that it does not know, and takes missing ones for 0. With 200 tables in use the metadata still fits into a leaf of
+ * LMDB.
+ *
+ * Releases up to 0.8.0 write the first eight numbers of struct state_partition. From 0.9.0 on, struct term_history
+ * follows them, without its unused notes. It needs no version gate: it is in no set hash, no reducer reads it, and a
+ * release that rewrites the metadata drops all of it, after which the notes begin again. */
 #ifndef BELFRY_STORAGE_PARTITION_METADATA_H
 #define BELFRY_STORAGE_PARTITION_METADATA_H
 

@@ -63,9 +63,49 @@ static void test_a_note_that_was_never_recorded_is_forgotten(void **unused)
     buf_free(&of_another_partition);
 }
 
+/* Has three commands in each term. Release 0.8.0 applies those from `first` to `last`, and so drops the notes. */
+static struct state_partition rolled_back_at(uint64_t index, uint64_t first, uint64_t last)
+{
+    struct state_partition metadata = {.version = 8};
+    for (uint64_t at = 1; at <= index; at++) {
+        const struct apply_entry entry = {ENTRY_COMMAND, at, (at + 2) / 3, bytes_of(&at, sizeof at)};
+        if (at >= first && at <= last) {
+            metadata.terms = (struct term_history){0};
+        } else {
+            term_history_note(&metadata, &entry);
+        }
+        metadata.applied_index = metadata.order_index = at;
+        metadata.applied_term = entry.term;
+    }
+    return metadata;
+}
+
+/* Whenever the rollback begins and ends, also within a term, and whether or not the other replica had one. */
+static void test_a_rollback_in_a_held_upgrade_makes_no_earlier_state_foreign(void **unused)
+{
+    enum { ENTRIES = 12 };
+    (void)unused;
+    for (uint64_t first = 1; first <= ENTRIES; first++) {
+        for (uint64_t last = first; last <= ENTRIES; last++) {
+            const struct state_partition states[] = {rolled_back_at(ENTRIES, first, last),
+                                                     rolled_back_at(ENTRIES, 0, 0)};
+            for (uint64_t index = 1; index <= ENTRIES; index++) {
+                const struct state_partition point = rolled_back_at(index, first, last);
+                const struct state_partition steady = rolled_back_at(index, 0, 0);
+                assert_int_equal(term_history_compare(&states[0], &point, PARTITION, BYTES_NONE), TERMS_AGREE);
+                assert_int_equal(term_history_compare(&states[0], &steady, PARTITION, BYTES_NONE), TERMS_AGREE);
+                assert_int_equal(term_history_compare(&states[1], &point, PARTITION, BYTES_NONE), TERMS_AGREE);
+                assert_int_not_equal(term_history_compare(&point, &states[0], PARTITION, BYTES_NONE), TERMS_DIVERGE);
+            }
+        }
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_follower_that_was_upgraded_first_agrees_with_its_leader),
-                                       cmocka_unit_test(test_a_note_that_was_never_recorded_is_forgotten)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_follower_that_was_upgraded_first_agrees_with_its_leader),
+        cmocka_unit_test(test_a_note_that_was_never_recorded_is_forgotten),
+        cmocka_unit_test(test_a_rollback_in_a_held_upgrade_makes_no_earlier_state_foreign)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

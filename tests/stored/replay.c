@@ -258,6 +258,19 @@ static void replay_group(struct state *state, unsigned data_partitions, uint16_t
     }
 }
 
+/* The notes of terms are compared like rows, except for what the log does not tell: that a release up to 0.8.0 has
+ * applied entries, and the bit of an id that says which process has proposed the term. */
+static void adopt_terms(struct term_history *replayed, const struct term_history *stored)
+{
+    enum { ID_IS_SOLE = 1 };
+    if (stored->len == 0 || stored->first_term != 0) {
+        *replayed = *stored;
+    }
+    for (unsigned i = 0; i < stored->len; i++) {
+        replayed->notes[i].id |= stored->notes[i].id & ID_IS_SOLE;
+    }
+}
+
 /* ---- states ---- */
 
 static struct state *open_state(const char *dir, unsigned groups, bool read_only)
@@ -318,8 +331,7 @@ int main(int argc, char **argv)
     for (unsigned group = 0; group < groups; group++) {
         replay_group(replayed, identity.partitions, (uint16_t)group, &loader.groups[group],
                      state_partition(stored, group)->applied_index);
-        /* The notes of terms depend on the release and the process that applied the entries. */
-        state_partition_edit(replayed, group)->terms = state_partition(stored, group)->terms;
+        adopt_terms(&state_partition_edit(replayed, group)->terms, &state_partition(stored, group)->terms);
         free(loader.groups[group].entries);
     }
     require(state_commit(replayed), "commit");

@@ -2,6 +2,7 @@
 import contextlib
 import os
 import re
+import struct
 from pathlib import Path
 
 import pytest
@@ -127,6 +128,17 @@ def test_every_command_is_in_the_log(newest):
     missing = {line.partition(" # ")[2] for line in newest.lines["command"]
                if line.split()[0] not in newest.lines["applied"]}
     assert missing == set(NEVER_LOGGED), "tests/fixtures/scenario.py must send each command"
+
+
+@pytest.mark.generated
+def test_every_partition_has_notes_of_its_terms(newest):
+    """They follow eight numbers of the metadata. The replay computes them too, and so pins their bytes."""
+    rows = [bytes.fromhex(value)[8:] for key, value in newest.rows("stored").items()
+            if bytes.fromhex(key)[2:] == b"\0partition"]
+    assert len(rows) > 1
+    for row in rows:
+        _, first_term, _, count, _, _, checksum = struct.unpack_from("<QIHHQII", row, 1 + 8 * 8)
+        assert (row[0], first_term) == (8 + 2 + 2 * count, 0) and checksum != 0
 
 
 # ---- files ----
