@@ -24,6 +24,7 @@
 #include "node/core/upgrade.h"
 #include "node/crypto/token_cache.h"
 #include "node/data/compact.h"
+#include "node/data/copy_sync.h"
 #include "node/data/deferred_check.h"
 #include "node/data/directory.h"
 #include "node/data/recovery.h"
@@ -251,6 +252,8 @@ static enum err open_whole(struct node *node, struct waiting_room *room, struct 
                            size_t why_cap)
 {
     struct disk *disk = disk_posix();
+    bool is_new = recovery->status.start == DURABLE_FRESH;
+    TRY(copy_sync_run(node->config.data, process_of(node)->lock_fd, is_new, why, why_cap));
     (void)snprintf(why, why_cap, "the state in %s cannot be opened", node->config.data);
     char log_dir[PATH_MAX];
     disk_path(node->config.data, "log", log_dir);

@@ -1,11 +1,13 @@
 """Runs everything that stores data, and checks the order of its writes, syncs and renames (support/sync_order.py)."""
 import contextlib
 import errno
+import itertools
 import os
 import re
 import shutil
 import tarfile
 import tempfile
+import uuid
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -17,7 +19,7 @@ from harness import Cluster, Node, preload, settings, wait
 from harness.cli import fails, succeeds
 from harness.client import expect
 from planted_faults import POISON, attempt, fatal_lines, plant, reminder
-from power_journal import CHOWN, DIR_SYNC_END, LINK, RENAME, UNLINK, WRITE, records
+from power_journal import CHOWN, DIR_SYNC_END, LINK, RENAME, SYNC_END, UNLINK, WRITE, records
 from sync_order import violations
 
 pytestmark = [pytest.mark.release, pytest.mark.real_time("it preloads a library that records or fails writes")]
@@ -153,6 +155,45 @@ def test_a_start_syncs_the_names_that_a_killed_process_may_have_left_unsynced(re
                 if record.op == DIR_SYNC_END and record.thread == step.thread and record.end < step.end}
     assert synced_before(WRITE, ".seg") >= {".", "log"}
     assert synced_before(RENAME, "durable.tmp") >= {".", "state"}
+
+
+def synced_before_the_first_write(recorder, node):
+    """Starts and stops the node. Returns the names in its directory that were synced before it changed any."""
+    node.start().stop()
+    found = itertools.takewhile(lambda record: record.op != WRITE or record.path.endswith("lock.mdb"), recorder.check())
+    return {os.path.relpath(record.path, node.data) for record in found if record.op in (SYNC_END, DIR_SYNC_END)}
+
+
+def test_a_start_syncs_a_copied_directory_once(recorder, used):
+    names = {str(path.relative_to(used.data)) for path in Path(used.data).rglob("*") if "history" not in path.parts}
+    assert synced_before_the_first_write(recorder, used) >= names | {".", ".."}
+    assert not synced_before_the_first_write(recorder, used) & (names - {"log"})
+
+    os.rename(used.data, used.data + ".old")
+    shutil.copytree(used.data + ".old", used.data, copy_function=shutil.copy)  # as cp -r, with new times
+    assert "state/data.mdb" in synced_before_the_first_write(recorder, used)
+
+    shutil.copy2(used.data + "/state/data.mdb", used.data + ".old/state")
+    os.rename(used.data + ".old/state/data.mdb", used.data + "/state/data.mdb")  # as rsync -a, with only this file
+    assert "state/data.mdb" in synced_before_the_first_write(recorder, used)
+
+
+def test_a_copied_directory_with_many_uploads_is_not_synced_file_by_file(recorder, used):
+    for _ in range(1000):
+        Path(used.data, "files", str(uuid.uuid4())).touch()
+    synced = synced_before_the_first_write(recorder, used)
+    assert 0 < sum(name.startswith("files/") for name in synced) <= 256 and "state/data.mdb" in synced
+
+
+def test_a_copied_directory_that_cannot_be_synced_is_not_served(recorder, used):
+    fault = recorder.journal.with_name("fault")
+    fault.write_text(f"sync /files/ {errno.EIO}")
+    used.prefix = [*recorder.prefix, f"POWER_FAULT={fault}"]
+    with pytest.raises(AssertionError, match="data/files cannot be synced: Input/output error"):
+        used.start()
+    fault.unlink()
+    recorder.journal.unlink()
+    assert "state/data.mdb" in synced_before_the_first_write(recorder, used)
 
 
 def test_compaction(recorder, used):
