@@ -578,7 +578,7 @@ static const struct command commands[] = {
      "  --plan and --node. In a sharded cluster, each machine then needs room only for its share.\n"
      "  To look at the data while the old cluster runs, use belfry serve --read-only.",
      WITH(DATA) | WITH(KEY_FILE) | WITH(AT) | WITH(WITH_LOG) | WITH(FILL_FROM) | WITH(CLUSTER) | WITH(CHAIN) |
-         WITH(PLAN_NODES) | WITH(WRITE_PLAN) | WITH(PLAN) | WITH(PLAN_NODE) | STORED,
+         WITH(PLAN_NODES) | WITH(WRITE_PLAN) | WITH(PLAN) | WITH(PLAN_NODE) | WITH(ACCEPT_LOSS) | STORED,
      operator_restore, .is_common = true},
     {"verify", "[FILE]", "check a backup or a stopped node's data for corruption", "verify today.backup --key-file key",
      PLACES, WITH(DATA) | WITH(KEY_FILE) | WITH(INVARIANTS) | WITH(CLUSTER) | WITH(CHAIN) | STORED, operator_verify},

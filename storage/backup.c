@@ -35,14 +35,23 @@ enum {
     VALUE_MAX = 64 << 20
 };
 /* A backup has no use for the system partition's installed_index, and earlier releases ignore it. With this bit, it
- * carries the manifest's record_index. */
+ * carries the manifest's doubt in the next three bits, and its record_index in the rest. */
 #define RECORD_INDEX_FLAG (1ULL << 62)
+#define DOUBT_UNIT (1ULL << 59)
 static const char magic[] = "BLFRYBK3";
 static const char partial_magic[] = "BLFRYBP1";
 static const char increment_magic[] = "BLFRYBI1";
 static const char first_layout_magic[] = "BLFRYBK2"; /* commit 173472af: a shorter manifest, and no files */
 _Static_assert(ZSTD_COMPRESSBOUND(INCREMENT_CHUNK) <= CHUNK, "a frame fits into a chunk");
 _Static_assert(BACKUP_KEY_BYTES == crypto_secretstream_xchacha20poly1305_KEYBYTES, "the key is secretstream's");
+
+const char *backup_doubt_text(enum backup_doubt doubt)
+{
+    return doubt == BACKUP_DOUBT_LOG
+               ? "may lack the last writes: its node's log could not be replayed"
+               : "may lack acknowledged writes, and may be inconsistent across partitions: its node was stopped, "
+                 "behind or without a quorum, or a partition was halted";
+}
 
 /* ---- progress ---- */
 
@@ -190,8 +199,8 @@ static void add_manifest(struct writer *writer, const struct backup_manifest *ma
     for (unsigned p = 0; p < partitions; p++) {
         struct buf metadata = {0};
         struct state_partition book = manifest->books[p];
-        if (p == 0 && manifest->record_index != 0) {
-            book.installed_index = RECORD_INDEX_FLAG | manifest->record_index;
+        if (p == 0 && (manifest->record_index != 0 || manifest->doubt != BACKUP_DOUBT_NONE)) {
+            book.installed_index = RECORD_INDEX_FLAG | manifest->doubt * DOUBT_UNIT | manifest->record_index;
         }
         partition_metadata_pack(&metadata, &book);
         uint16_t length = (uint16_t)metadata.len;
@@ -568,7 +577,8 @@ static enum err read_manifest(struct reader *reader, struct backup_manifest *out
         }
     }
     if (out->books[0].installed_index / RECORD_INDEX_FLAG == 1) {
-        out->record_index = out->books[0].installed_index % RECORD_INDEX_FLAG;
+        out->doubt = (enum backup_doubt)(out->books[0].installed_index % RECORD_INDEX_FLAG / DOUBT_UNIT);
+        out->record_index = out->books[0].installed_index % DOUBT_UNIT;
         out->books[0].installed_index = 0;
     }
     return reader->magic == increment_magic ? read_link(reader, &out->link) : OK;

@@ -6,6 +6,9 @@
  * manifest, then the rows in the order of partition, table and key, then the files in parts, then how many files it
  * lacks (if any), then an end mark. Source: libsodium, crypto_secretstream_xchacha20poly1305.
  *
+ * From 0.9.0 on, the system partition's installed_index in the manifest may carry the backup's record_index and its
+ * doubt. Earlier releases ignore that number, so they restore what is written while an upgrade is held.
+ *
  * A partial backup has its own magic, so that no release takes it for a complete one. A partition that it lacks has
  * zeros in the manifest, and no rows.
  *
@@ -22,6 +25,15 @@
 #include "storage/state.h"
 
 enum { BACKUP_KEY_BYTES = 32, BACKUP_RELEASE_BYTES = 32, BACKUP_DOUBT_BYTES = 256 };
+
+/* Why a full backup may lack acknowledged writes. The values are stored, and below 8. */
+enum backup_doubt {
+    BACKUP_DOUBT_NONE = 0,
+    BACKUP_DOUBT_CUT = 1, /* no consistent cut was found */
+    BACKUP_DOUBT_LOG = 2  /* the log of a node without peers could not be replayed */
+};
+/* Continues the words "this backup". */
+const char *backup_doubt_text(enum backup_doubt doubt);
 
 /* An increment's place in its chain. */
 struct backup_link {
@@ -61,6 +73,7 @@ struct backup_manifest {
     int64_t created_ms;            /* of an increment: its cut, so it has no later write */
     int64_t complete_ms;           /* all that was acknowledged by then is in it; 0: not known */
     uint64_t record_index;         /* the log entry that records it (node/backup/backup_ledger.h); 0: none does */
+    enum backup_doubt doubt;       /* of a full backup; an increment's is in its link */
     unsigned partitions;           /* the system's included */
     struct secrets secrets;        /* that open what is sealed in the rows, as far as they were known */
     struct state_partition *books; /* a partition: applied index, set hash, counts; malloc'd */

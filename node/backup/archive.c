@@ -92,6 +92,9 @@ void archive_print_manifest(const struct backup_manifest *manifest)
         (void)puts("recovery point unknown: its node was not running, or had no contact with its peers, or a partition "
                    "was halted");
     }
+    if (manifest->doubt != BACKUP_DOUBT_NONE) {
+        (void)printf("a restore needs --accept-loss: this backup %s\n", backup_doubt_text(manifest->doubt));
+    }
     if (manifest->files_lacking > 0) {
         (void)printf("missing uploaded files: %llu\n", (unsigned long long)manifest->files_lacking);
     }
@@ -119,7 +122,7 @@ static bool has_started(const struct archive_node *node)
 
 /* After a crash of the operating system, the state is usable only when a node has set it back to its durable point.
  * A running node can look crashed too: under systemd-nspawn, a service sees another boot id than a shell.
- * *out_killed: it may lack the last writes that were acknowledged, and no node applies them again from its log. */
+ * *out_killed: the node was killed, and has not started since. */
 static bool is_usable(const struct archive_node *node, unsigned partitions, bool *out_killed)
 {
     const char *data = node->data;
@@ -309,7 +312,8 @@ static int64_t catch_up(const struct archive_node *node, struct state *state, un
         if (clock_boot_ms(clock_system()) > until_ms) {
             (void)fputs(
                 "belfry: this backup may lack the last writes: the node is not committing them to its state file. If "
-                "another node is ready, back that one up; otherwise restore this backup with --with-log\n",
+                "another node is ready, back that one up; otherwise restore this backup with --with-log and "
+                "--accept-loss\n",
                 stderr);
             behind_ms = -1;
             break;
@@ -362,6 +366,9 @@ static enum err begin_locally(struct backup_job *job)
             (void)fprintf(stderr, "belfry: this backup may lack the last writes: the log cannot be replayed (%s)\n",
                           err_code(err));
         }
+        if (err != OK || job->replay.shortfall[0] != 0) {
+            manifest->doubt = BACKUP_DOUBT_LOG;
+        }
     }
     manifest->files = job->files;
     manifest->count_lacking = count_lacking_files;
@@ -373,6 +380,7 @@ static enum err begin_locally(struct backup_job *job)
     if (job->cut.snapshot == NULL) {
         TRY(state_reader_new(job->state, &job->cut.snapshot));
         TRY(state_reader_renew(job->cut.snapshot));
+        backup_cut_judge_replayed(&job->cut);
     }
     manifest->snapshot = job->cut.snapshot;
     return check_coverage(job, manifest->snapshot);
@@ -441,6 +449,9 @@ static enum err make(struct backup_job *job, const struct backup_where *where, s
     (void)snprintf(why, BACKUP_WHY_BYTES, "the state cannot be read: no backup was made");
     TRY(begin(job));
     backup_cut_find_halted(&job->cut, job->node->data, job->node->post);
+    if (job->cut.doubt != NULL) {
+        job->manifest.doubt = BACKUP_DOUBT_CUT;
+    }
     if (job->manifest.snapshot != NULL) {
         job->watchdog = backup_watchdog_new(job->node->data, state_reader_txn(job->manifest.snapshot),
                                             backup_is_remote(where->path) ? &interrupted : NULL);
@@ -538,10 +549,10 @@ static int backup(const struct archive_node *node, const struct backup_where *wh
         (void)fprintf(stderr, "belfry: this backup may lack the last writes: %s\n", job.replay.shortfall);
         return 1;
     }
-    if (err == OK && killed) {
+    if (err == OK && killed && job.manifest.doubt != BACKUP_DOUBT_NONE) { /* a single node's log is all replayed */
         return archive_fail(
             "this backup may lack the last writes: the node did not shut down gracefully, and has them in its "
-            "log. Start it and back up again, or restore this backup with --with-log",
+            "log. Start it and back up again, or restore this backup with --with-log and --accept-loss",
             ERR_CONFLICT);
     }
     return err == OK ? 0 : archive_fail(why, err);

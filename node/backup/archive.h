@@ -23,9 +23,9 @@ struct archive_node {
 
 /* Backs up a data directory, with or without a node that uses it. The reader is a process of its own and makes nobody
  * wait. The backup includes the node's secrets, because a restored node needs them. To a storage it is sent while it is
- * made. Prints what it made. Returns the exit status: 0 done; 1 not done, or made of a node that was killed, so that it
- * may lack the last writes. A node that does not hold every partition must run, and fetches the rest (gather.h).
- * may_be_partial: it leaves out the partitions that no reachable node holds. */
+ * made. Prints what it made. Returns the exit status: 0 done; 1 not done, or made of a killed member or without its
+ * log, so that it may lack the last writes. A node that does not hold every partition must run, and fetches the rest
+ * (gather.h). may_be_partial: it leaves out the partitions that no reachable node holds. */
 int archive_backup(const struct archive_node *node, const struct backup_where *where, const char *key_file,
                    bool may_be_partial);
 /* Reads a whole backup, and of a place also all chains, and prints what they hold. Returns 0 if it is whole, and 1 if

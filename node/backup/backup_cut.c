@@ -213,15 +213,21 @@ enum cut_result backup_cut_search(const char *data, cut_post *post, cut_test *te
     return result;
 }
 
-/* A node without peers applies each entry before anything can depend on it, so its replayed state is a cut. */
-static bool has_no_peers(struct state_reader *reader)
+bool backup_cut_has_no_peers(struct rows *system)
 {
     struct raft_group_members members;
     struct bytes encoded;
     uint64_t index;
-    return state_reader_renew(reader) == OK &&
-           apply_configuration(state_reader_rows(reader, 0), &encoded, &index) == OK &&
-           raft_group_members_decode(encoded, &members) == OK && members.len == 1;
+    return apply_configuration(system, &encoded, &index) == OK && raft_group_members_decode(encoded, &members) == OK &&
+           members.len == 1;
+}
+
+/* A node without peers applies each entry before anything can depend on it, so its replayed state is a cut. */
+void backup_cut_judge_replayed(struct backup_cut *cut)
+{
+    if (cut->doubt == doubts[CUT_NO_NODE] && backup_cut_has_no_peers(state_reader_rows(cut->snapshot, 0))) {
+        cut->doubt = NULL;
+    }
 }
 
 struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state *state, unsigned partitions)
@@ -236,9 +242,8 @@ struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state
     if (result == CUT_OK) {
         return (struct backup_cut){.snapshot = search.snapshot};
     }
-    bool is_cut = result == CUT_NO_NODE && has_no_peers(search.snapshot);
     state_reader_free(search.snapshot);
-    return (struct backup_cut){.doubt = is_cut ? NULL : doubts[result]};
+    return (struct backup_cut){.doubt = doubts[result]};
 }
 
 void backup_cut_find_halted(struct backup_cut *cut, const char *data, cut_post *post)
@@ -268,7 +273,7 @@ void backup_cut_close(struct backup_cut *cut, bool was_backed_up)
     } else if (was_backed_up && cut->doubt != NULL) {
         (void)fprintf(stderr,
                       "belfry: this backup may be inconsistent across partitions: %s. If a node is ready, make "
-                      "another one there\n",
+                      "another one there: a restore of this one needs --accept-loss\n",
                       cut->doubt);
     }
 }

@@ -28,6 +28,10 @@ enum cut_result backup_cut_search(const char *data, cut_post *post, cut_test *te
 
 /* Takes about 6 s if the node has no quorum, and 10 s if it cannot commit its state. */
 struct backup_cut backup_cut_find(const char *data, cut_post *post, struct state *state, unsigned partitions);
+/* Whether these rows of the system partition name only one member. */
+bool backup_cut_has_no_peers(struct rows *system);
+/* Ends the doubt about a stopped node without peers. Call it once cut->snapshot has the node's replayed log. */
+void backup_cut_judge_replayed(struct backup_cut *cut);
 /* If there is doubt, asks the node whether a halted partition is its cause. */
 void backup_cut_find_halted(struct backup_cut *cut, const char *data, cut_post *post);
 /* Ends the snapshot. If a backup was made and there is doubt, warns on standard error. */

@@ -38,6 +38,7 @@ bool backup_drill_run(const struct backup_drill *drill, struct backup_process *p
     const char *const restore[] = {"restore",
                                    drill->file,
                                    BACKUP_PROCESS_OPTIONS(dir, drill->key_file, *drill->s3),
+                                   "--accept-loss", /* the backup has warned of that; this tests the files */
                                    drill->at != NULL ? "--at" : NULL,
                                    drill->at,
                                    "--chain",

@@ -20,6 +20,7 @@ struct backup_where {
     struct id cluster; /* whose backups a command means; none: not said */
     int64_t at_ms;     /* the point in time that it means; 0: the newest */
     const char *chain; /* the name of the only backup that it means, with its increments; NULL: not said */
+    bool accepts_loss; /* a restore may go on although acknowledged writes may be lost (restore_loss.h) */
 };
 
 /* The path of a backup in that directory or PREFIX. */

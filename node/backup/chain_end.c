@@ -201,7 +201,7 @@ static enum err check_unrecorded(struct chain_end *end, const struct increment *
     return OK;
 }
 
-/* In S3 the record may not name the lost head yet, and nothing else would tell a restore of it. */
+/* If its write has failed, the record does not name the lost head, and nothing else would tell a restore of it. */
 static void record_lost_head(struct chain_end *end)
 {
     const struct chain_record record = {.increment_id = (int64_t)end->head.link.id, .bytes = (int64_t)end->bytes};

@@ -16,6 +16,7 @@
 #include "node/backup/archive_inner.h"
 #include "node/backup/restore_batch.h"
 #include "node/backup/restore_chain.h"
+#include "node/backup/restore_loss.h"
 #include "storage/disk.h"
 #include "storage/map_size.h"
 
@@ -91,19 +92,20 @@ static enum err read_base(struct planner *planner, char *why)
 }
 
 /* Such a point must be reconciled across partitions (restore_reconcile.h). */
-static enum err check_not_stale(const struct planner *planner, char *why)
+static enum err check_not_stale(struct planner *planner, char *why)
 {
-    const struct restore_chain *chain = &planner->chain;
+    struct restore_chain *chain = &planner->chain;
     if (!restore_chain_has_stale(&planner->manifest)) {
         return OK;
     }
-    const struct time_text consistent = time_text_of(chain->consistent_ms);
+    int64_t consistent_ms = restore_loss_find_consistent(&chain->plan);
+    const struct time_text consistent = time_text_of(consistent_ms);
     (void)snprintf(why, BACKUP_WHY_BYTES,
                    "some partitions were unreachable at %s, and such a point needs all data on one node: restore it "
                    "without a plan, or plan for %s %.250s",
                    time_text_of(planner->manifest.created_ms).text,
-                   chain->consistent_ms != 0 ? "the last consistent point, --at" : "the full backup",
-                   chain->consistent_ms != 0 ? consistent.text : chain->plan.base);
+                   consistent_ms != 0 ? "the last consistent point, --at" : "the full backup",
+                   consistent_ms != 0 ? consistent.text : chain->plan.base);
     return ERR_CONFLICT;
 }
 
@@ -131,7 +133,8 @@ static enum err fill_header(struct planner *planner, struct cluster_plan *plan, 
     plan->fingerprint = cluster_plan_fingerprint(&planner->manifest);
     TRY(restore_chain_apply(&planner->chain, planner->state, NULL, &planner->manifest, why));
     TRY(check_not_stale(planner, why));
-    restore_chain_warn(&planner->chain, &planner->manifest);
+    TRY(restore_loss_check(source, &planner->manifest, why));
+    TRY(restore_loss_check_loaded(source, &planner->manifest, planner->state, why));
     (void)snprintf(plan->release, sizeof plan->release, "%s", version_release());
     (void)snprintf(plan->backup, sizeof plan->backup, "%s",
                    source->place != NULL ? source->chain->base->name : CLUSTER_PLAN_FILE);

@@ -22,9 +22,9 @@ enum {
     STOP_POLL_MS = 50,
     NODE_WAIT_MS = 5000,
     SET_BACK_MS = 2000, /* the dates of two nodes' cuts may differ by less */
-    /* The least time between two uploads of the chain's record. A directory gets it at each cut. */
+    /* The least time between two uploads of an idle chain's record. A directory gets it at each cut. */
     RECORD_IDLE_MS = 3000,
-    RECORD_BUSY_MS = 60000,
+    RECORD_RETRY_MS = 60000,
     CHAIN_LENGTH_MAX = 100000,
     S3_TRIES = 2
 };
@@ -196,14 +196,14 @@ static enum err extend(struct increment_writer *writer)
     return err;
 }
 
-/* A failure is only a warning: some stores let nothing be replaced, and the increments do not need the record. */
+/* Each increment gets a record before it is announced, since nothing else shows the loss of a chain's last files.
+ * A failure is only a warning: some stores let nothing be replaced, and the increments do not need the record. */
 static void write_record(struct increment_writer *writer, bool is_for_stop)
 {
     struct chain_end *end = &writer->end;
     const struct backup_link *link = &end->head.link;
-    bool is_idle = end->idle != NULL, is_new_chain = !is_idle && link->number == 1;
-    int64_t pause_ms = is_idle && !writer->has_record_failed ? RECORD_IDLE_MS : RECORD_BUSY_MS;
-    if (backup_place_s3(end->place) != NULL && !is_for_stop && !is_new_chain &&
+    int64_t pause_ms = writer->has_record_failed ? RECORD_RETRY_MS : RECORD_IDLE_MS;
+    if (backup_place_s3(end->place) != NULL && !is_for_stop && end->idle != NULL &&
         now_ms() - writer->recorded_ms < pause_ms) {
         return;
     }

@@ -18,6 +18,7 @@
 #include "node/backup/restore_chain.h"
 #include "node/backup/restore_epoch.h"
 #include "node/backup/restore_fill.h"
+#include "node/backup/restore_loss.h"
 #include "node/backup/restore_reconcile.h"
 #include "node/backup/restore_share.h"
 #include "node/base/clock.h"
@@ -449,6 +450,7 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
     if (restore->with_log != NULL && restore->chain.plan.target == NULL) {
         TRY(log_tail_open(&restore->tail, restore->with_log, manifest, restore->why, sizeof restore->why));
     }
+    TRY(restore_loss_check(&restore->chain.plan, manifest, restore->why));
     TRY(make_directory(restore));
     disk_path(restore->data, "state", path);
     struct state_options options = {.dir = path, .partitions = manifest->partitions, .map_bytes = map_size_bytes()};
@@ -468,7 +470,8 @@ static enum err load(struct restore *restore, const struct backup_where *where, 
     struct restore_chain *chain = &restore->chain;
     struct backup_where source = *where;
     if (restore->fill_from.path != NULL) { /* --at and --chain choose in that place */
-        source = (struct backup_where){.path = where->path, .s3 = where->s3, .cluster = where->cluster};
+        source.at_ms = 0;
+        source.chain = NULL;
     }
     TRY(restore->share != NULL ? restore_share_find(restore->share, where, restore->keys, chain, why)
                                : restore_plan_make(&chain->plan, &source, restore->keys, why));
@@ -479,6 +482,7 @@ static enum err load(struct restore *restore, const struct backup_where *where, 
     }
     TRY(restore_chain_read_base(chain, &sink, manifest, why));
     TRY(commit_state(restore, manifest));
+    TRY(restore_loss_check_loaded(&chain->plan, manifest, restore->state, restore->why));
     if (restore->fill_from.path != NULL) {
         restore->fill.merged.files_lacking = manifest->files_lacking;
         return fill(restore, why);
@@ -539,15 +543,18 @@ static int restore(const struct backup_where *where, const char *key_file, const
                    const char *with_log, const char *fill_from, struct restore_share *share)
 {
     struct backup_manifest manifest = {0};
-    struct restore restore = {
-        .data = data,
-        .with_log = with_log,
-        .cluster = where->cluster,
-        .lock = -1,
-        .tail.lock = -1,
-        .keys = keys,
-        .share = share,
-        .fill_from = {.path = fill_from, .s3 = where->s3, .at_ms = where->at_ms, .chain = where->chain}};
+    struct restore restore = {.data = data,
+                              .with_log = with_log,
+                              .cluster = where->cluster,
+                              .lock = -1,
+                              .tail.lock = -1,
+                              .keys = keys,
+                              .share = share,
+                              .fill_from = {.path = fill_from,
+                                            .s3 = where->s3,
+                                            .at_ms = where->at_ms,
+                                            .chain = where->chain,
+                                            .accepts_loss = where->accepts_loss}};
     char why[BACKUP_WHY_BYTES], mark[PATH_MAX], begun[PATH_MAX];
     disk_path(data, RESTORE_MARK, mark);
     disk_path(data, RESTORE_MARK ".tmp", begun);

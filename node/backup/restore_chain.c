@@ -55,9 +55,6 @@ bool restore_chain_has_stale(const struct backup_manifest *manifest)
 
 static void note_point(struct restore_chain *chain, const struct backup_manifest *manifest)
 {
-    if (manifest->link.id != 0 && manifest->link.doubt[0] == 0) {
-        chain->consistent_ms = manifest->created_ms;
-    }
     if (restore_chain_has_stale(manifest)) {
         return;
     }
@@ -95,12 +92,6 @@ enum err restore_chain_apply(struct restore_chain *chain, struct state *state, c
 {
     const struct restore_plan *plan = &chain->plan;
     note_point(chain, manifest);
-    /* Only a warning: a copy of a directory that was being written looks the same. */
-    if (plan->place != NULL && plan->where.at_ms == 0 &&
-        backup_history_check(&plan->history, plan->chain) == CHAIN_LACKS_END) {
-        (void)fprintf(stderr, "belfry: the newest increments of %s are missing, so their writes are not restored\n",
-                      plan->chain->base->name);
-    }
     if (plan->target == NULL) {
         return OK;
     }
@@ -122,18 +113,6 @@ void restore_chain_print(const struct restore_chain *chain, const struct backup_
                      time_text_of(chain->plan.where.at_ms).text);
     }
     (void)printf("restored to %s\n", time_text_of(manifest->created_ms).text);
-    restore_chain_warn(chain, manifest);
-}
-
-void restore_chain_warn(const struct restore_chain *chain, const struct backup_manifest *manifest)
-{
-    if (manifest->link.doubt[0] != 0) {
-        (void)fprintf(stderr, "belfry: this point may be inconsistent across partitions: %s\n", manifest->link.doubt);
-    }
-    if (manifest->link.doubt[0] != 0 && chain->consistent_ms != 0) {
-        (void)fprintf(stderr, "belfry: the last consistent point before it is --at %s\n",
-                      time_text_of(chain->consistent_ms).text);
-    }
 }
 
 /* ---- verify ---- */

@@ -6,8 +6,7 @@
 
 struct restore_chain {
     struct restore_plan plan;
-    const bool *only;      /* by partition: whether the increments are applied to it; NULL: all */
-    int64_t consistent_ms; /* the last cut read that has no doubt */
+    const bool *only; /* by partition: whether the increments are applied to it; NULL: all */
     /* The date and the cluster time of the last point read that has no stale partition (INCREMENT_STALE). */
     int64_t reached_ms, reached_now_ms;
 };
@@ -21,10 +20,8 @@ enum err restore_chain_apply(struct restore_chain *chain, struct state *state, c
                              struct backup_manifest *manifest, char *why) MUST_USE;
 /* Whether an increment could not reach some partition. */
 bool restore_chain_has_stale(const struct backup_manifest *manifest);
-/* Prints the time that was reached, and warns of a doubt. */
+/* Prints the time that was reached. */
 void restore_chain_print(const struct restore_chain *chain, const struct backup_manifest *manifest);
-/* Only warns of a doubt. */
-void restore_chain_warn(const struct restore_chain *chain, const struct backup_manifest *manifest);
 /* Reads every chain with its base, without applying it. Appends a line for each, or its error, to the report. Returns
  * the first error. */
 enum err restore_chain_verify(struct restore_plan *plan, struct buf *report) MUST_USE;

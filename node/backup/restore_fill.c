@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "node/backup/archive_inner.h"
+#include "node/backup/restore_loss.h"
 
 static enum err refuse(const struct restore_fill *fill, const char *cause, char *out_why)
 {
@@ -74,7 +75,7 @@ static enum err read_last_manifest(struct restore_fill *fill, char *out_why)
     struct backup_manifest unused = {0};
     char name[INCREMENT_NAME_BYTES];
     if (restore_plan_check(plan, plan->chain, plan->target, out_why) != OK) {
-        (void)fprintf(stderr, "belfry: --fill-from uses only the intact part of the chain: %s\n", out_why);
+        restore_plan_warn(plan, "--fill-from uses only the intact part of the chain: %s", out_why);
         plan->target = backup_chain_of(&plan->chain->list, &plan->chain->base->label).last;
     }
     if (plan->target == NULL) {
@@ -97,6 +98,7 @@ enum err restore_fill_plan(struct restore_fill *fill, struct backup_where where,
     TRY(restore_plan_make(&fill->chain.plan, &where, keys, out_why));
     TRY(read_last_manifest(fill, out_why));
     TRY(check_fit(fill, partial, out_why));
+    TRY(restore_loss_check(&fill->chain.plan, NULL, out_why));
     merge(fill, partial);
     return OK;
 }

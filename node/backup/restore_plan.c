@@ -1,12 +1,24 @@
 /* Plans a restore: to the best point of a history, or to a point in time. */
 #include "node/backup/restore_plan.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "node/backup/chain_record.h"
 
 enum { LEADS_SHOWN_MAX = 8 };
+
+void restore_plan_warn(struct restore_plan *plan, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)fputs("belfry: ", stderr);
+    (void)vfprintf(stderr, format, arguments);
+    (void)fputc('\n', stderr);
+    va_end(arguments);
+    plan->may_lose_writes = true;
+}
 
 /* ---- what is restorable ---- */
 
@@ -377,14 +389,13 @@ static enum err check_no_competitor(const struct restore_plan *plan, const struc
     return ERR_CONFLICT;
 }
 
-static void print_skipped(const struct backup_choice *choice)
+static void print_skipped(struct restore_plan *plan, const struct backup_choice *choice)
 {
     for (size_t i = 0; i < choice->len && choice->best->is_exact; i++) {
         const struct backup_point *point = &choice->points[i];
         if (!point->is_exact && !backup_point_is_complete(choice->best)) {
-            (void)fprintf(stderr,
-                          "belfry: skipped %s, which may have later writes: it or its last increment cannot be read\n",
-                          point->chain->base->name);
+            restore_plan_warn(plan, "skipped %s, which may have later writes: it or its last increment cannot be read",
+                              point->chain->base->name);
         } else if (point < choice->best && !backup_point_is_complete(point) &&
                    !backup_point_covers(point, choice->best)) {
             (void)fprintf(stderr, "belfry: skipped %s: it is behind an earlier backup or its increments\n",
@@ -394,13 +405,13 @@ static void print_skipped(const struct backup_choice *choice)
 }
 
 /* A chain with a lost end may have been further than the point that now looks best. */
-static void print_lost_ends(const struct restore_plan *plan, const struct backup_choice *choice)
+static void print_lost_ends(struct restore_plan *plan, const struct backup_choice *choice)
 {
     for (size_t i = 0; i < choice->len; i++) {
         const struct history_chain *chain = choice->points[i].chain;
         if (chain != plan->chain && backup_history_check(&plan->history, chain) == CHAIN_LACKS_END) {
-            (void)fprintf(stderr, "belfry: the newest increments of %s are missing, and may have had later writes\n",
-                          chain->base->name);
+            restore_plan_warn(plan, "the newest increments of %s are missing, and may have had later writes",
+                              chain->base->name);
         }
     }
 }
@@ -444,11 +455,12 @@ static enum err choose_best(struct restore_plan *plan, char *why)
     struct backup_choice choice;
     enum err err = backup_history_choose(&plan->history, &choice, why);
     backup_history_warn(&plan->history);
+    plan->may_lose_writes = plan->history.denied[0] != 0;
     if (err == OK) {
         err = check_no_competitor(plan, &choice, why);
     }
     if (err == OK) {
-        print_skipped(&choice);
+        print_skipped(plan, &choice);
         plan->chain = choice.best->chain;
         plan->target = choice.best->increment;
         err = look_for_losses(plan, &choice, why);

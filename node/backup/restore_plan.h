@@ -18,6 +18,7 @@ struct restore_plan {
     struct increment_list orphans; /* from before its first scheduled backup; listed only if they may matter */
     struct history_chain *chain;
     const struct increment *target; /* the last increment to apply; NULL: none */
+    bool may_lose_writes;           /* restore_plan_warn has printed why */
 };
 
 /* Plans for where->at_ms, or else for the best point. Close the plan in any case. */
@@ -31,6 +32,8 @@ void restore_plan_close(struct restore_plan *plan);
 /* Fails with ERR_CORRUPT if the increment, which may be NULL, needs a file that is missing or empty. */
 enum err restore_plan_check(struct restore_plan *plan, const struct history_chain *chain,
                             const struct increment *increment, char *why) MUST_USE;
+/* Prints a reason for which the restore may lose acknowledged writes. It then needs consent (restore_loss.h). */
+__attribute__((format(printf, 2, 3))) void restore_plan_warn(struct restore_plan *plan, const char *format, ...);
 /* Appends the restorable period up to `before_ms` to an error. */
 void restore_plan_add_period(struct restore_plan *plan, int64_t before_ms, char *why);
 

@@ -74,8 +74,11 @@ enum err restore_share_find(struct restore_share *share, const struct backup_whe
     if (!is_place) {
         return restore_plan_make(&chain->plan, where, keys, why);
     }
-    const struct backup_where point = {
-        .path = where->path, .s3 = where->s3, .at_ms = plan->point_ms, .chain = plan->backup};
+    const struct backup_where point = {.path = where->path,
+                                       .s3 = where->s3,
+                                       .at_ms = plan->point_ms,
+                                       .chain = plan->backup,
+                                       .accepts_loss = where->accepts_loss};
     return restore_plan_make_exact(&chain->plan, &point, keys, plan->increment, why);
 }
 

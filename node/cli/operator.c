@@ -308,6 +308,7 @@ static bool where_of(const struct line *line, struct backup_where *out)
     const char *cluster = line->options[OPTION_CLUSTER];
     *out = (struct backup_where){.path = line->words[0],
                                  .chain = line->options[OPTION_CHAIN],
+                                 .accepts_loss = line->options[OPTION_ACCEPT_LOSS] != NULL,
                                  .s3 = {line->options[OPTION_S3_ENDPOINT], line->options[OPTION_S3_REGION],
                                         line->options[OPTION_S3_CREDENTIALS], line->options[OPTION_S3_ADDRESSING]}};
     if (cluster != NULL && !id_parse(bytes_str(cluster), &out->cluster)) {
@@ -336,7 +337,7 @@ int operator_backups_prune(struct line *line)
         !command_quantity(BYTES_LIT("KEEP"), line->words[1], QUANTITY_COUNT, 0, INT32_MAX, &keep)) {
         return END_USAGE;
     }
-    if (keep == 0 && ((id_is_none(where.cluster) && !where.chain) || line->options[OPTION_ACCEPT_LOSS] == NULL)) {
+    if (keep == 0 && ((id_is_none(where.cluster) && !where.chain) || !where.accepts_loss)) {
         (void)fputs("belfry: keeping 0 deletes all chains, so it needs --accept-loss, and --cluster ID or --chain\n",
                     stderr);
         return END_USAGE;

@@ -259,6 +259,9 @@ class Backup(FilesTest):
             f.write(bytes(PART))  # as if only its end had been fetched
         self.assertIn("lacks uploaded files (2)", belfry("backup", second, "--data", node.data, "--key-file", key, status=0).stderr)
         self.assertIn("missing uploaded files: 2\n", succeeds("verify", second, "--key-file", key))
+        restore = "restore", second, "--data", node.dir + "/restored", "--key-file", key
+        self.assertIn("lacks uploaded files (2)", belfry(*restore, status=1).stderr)
+        succeeds(*restore, "--accept-loss")
 
 
 class Quota(FilesTest):

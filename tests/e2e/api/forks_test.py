@@ -334,7 +334,7 @@ def test_a_parent_returns_at_its_deadline_if_a_partial_restore_has_lost_its_chil
         sets.lose()
         operate(sets.node, "backup", partial, "--partial", "--key-file", key)
     with contextlib.closing(Node(*flags)) as node:
-        operate(node, "restore", partial, "--fill-from", older, "--key-file", key)
+        operate(node, "restore", partial, "--fill-from", older, "--key-file", key, "--accept-loss")
         albums.owner = photos.owner = node.start().client(ada.token)
         later(node, minutes=30)
         assert_waits(node, albums, parent)

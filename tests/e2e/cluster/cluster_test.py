@@ -454,7 +454,7 @@ class Majority(ClusterTest):
         self.assertIn("stop it first", refused.stderr)
         cluster.stop(left)
         os.rename(node.data, node.data + ".old")
-        self.operator(node, "restore", file, "--key-file", key, "--with-log", node.data + ".old")
+        self.operator(node, "restore", file, "--key-file", key, "--with-log", node.data + ".old", "--accept-loss")
         cluster.start()
         cluster.wait("all three vote", lambda: len(re.findall(r" voter .* up ", self.operator(node, "nodes"))) == 3)
         token = cluster.nodes[leader].login("ada").token

@@ -244,7 +244,7 @@ def test_a_point_with_unreachable_partitions_is_refused_for_the_last_consistent_
         def has_stale_increment():
             ok(served(writer, origin.owners[kept], "POST", kept + "/messages", {"messages": [{"body": "late"}]}))
             shutil.rmtree(tmp_path / "whole", ignore_errors=True)
-            return "older:" in succeeds("restore", *origin.source, "--data", tmp_path / "whole")
+            return "older:" in succeeds("restore", *origin.source, "--data", tmp_path / "whole", "--accept-loss")
         wait("an increment lacks the lost set", has_stale_increment, 90, 3)
     words = "restore", *origin.source, "--nodes", cluster.listed, "--write-plan", tmp_path / "plan"
     at = re.search(r"the last consistent point, --at (\S+)", fails(*words))[1]

@@ -130,7 +130,7 @@ def test_without_a_majority_the_cluster_is_rebuilt_from_one_node(tmp_path):
         operate(chosen, "backup", backup, "--key-file", key)
         for node in cluster.nodes:
             os.rename(node.data, node.data + ".old")
-        operate(chosen, "restore", backup, "--key-file", key, "--with-log", chosen.data + ".old")
+        operate(chosen, "restore", backup, "--key-file", key, "--with-log", chosen.data + ".old", "--accept-loss")
         cluster.start()
         assert_repaired(cluster)
         assert titles(cluster, user, path) == [MARK] * 3

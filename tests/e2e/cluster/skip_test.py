@@ -300,7 +300,7 @@ def back_up(source, target):
 
 def restore_with_log(source, target, prefix):
     return belfry("restore", f"{target.dir}/backup", "--key-file", f"{target.dir}/key", "--with-log", source.data,
-                  "--data", target.data, prefix=prefix)
+                  "--data", target.data, "--accept-loss", prefix=prefix)
 
 
 def test_restore_refuses_a_halted_log():

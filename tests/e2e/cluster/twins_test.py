@@ -145,7 +145,8 @@ def test_a_twin_with_other_writes_keeps_them(twins, tmp_path):
     succeeds("secret", tmp_path / "key")
     succeeds("backup", tmp_path / "twin.backup", "--data", clone.data, "--key-file", tmp_path / "key")
     with contextlib.closing(Node("--workers", "1")) as restored:
-        succeeds("restore", tmp_path / "twin.backup", "--data", restored.data, "--key-file", tmp_path / "key")
+        succeeds("restore", tmp_path / "twin.backup", "--data", restored.data, "--key-file", tmp_path / "key",
+                 "--accept-loss")
         assert titles(restored.start(), user) == {"at the clone"}
     clone.stop()
     assert titles(start_alone(clone), user) == {"at the clone"}

@@ -182,7 +182,7 @@ def test_a_set_without_quorum_is_saved_and_one_that_is_down_is_named(six, tmp_pa
     cluster.stop(survivor)
     with contextlib.closing(Node()) as node:
         succeeds("restore", tmp_path / "doubtful", "--data", node.data, "--key-file", six.key,
-                 "--with-log", cluster.nodes[survivor].data)
+                 "--with-log", cluster.nodes[survivor].data, "--accept-loss")
         assert {"late0", "late1"} <= usernames(node.start().client(six.token), "/v1/users")
 
     assert f"no reachable node holds partitions {partitions}." in fails(*backup_words(six, at, tmp_path / "none"))

@@ -121,26 +121,19 @@ class Backup(NodeTest):
             node.start()
             node.stop()
 
-    def test_the_backup_of_a_killed_node_says_what_it_may_lack(self):
+    def test_the_backup_of_a_killed_single_node_has_every_write(self):
         """So soon after its first start, the state's file mostly has nothing at all."""
         node, file = Node().start(), self.node.dir + "/killed"
         self.addCleanup(node.close)
         user = node.signup("ada")
         path = "/v1/reminders/" + self.expect(user.post("/v1/reminders", {"title": "last"}), 201).json["id"]
         node.kill()
-        done = belfry("backup", file, "--data", node.data, "--key-file", self.key)
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("Start it and back up again, or restore this backup with --with-log", done.stderr)
-
-        def check_restored(*words):
+        self.assertEqual(belfry("backup", file, "--data", node.data, "--key-file", self.key, status=0).stderr, "")
+        for flags in (), ("--with-log", node.data):
             restored = Node()
             self.addCleanup(restored.close)
-            succeeds("restore", *words, "--data", restored.data, "--key-file", self.key)
+            succeeds("restore", file, *flags, "--data", restored.data, "--key-file", self.key)
             self.expect(restored.start().client(user.token).get(path), 200)
-        check_restored(file, "--with-log", node.data)
-        node.start()
-        succeeds("backup", file + "2", "--data", node.data, "--key-file", self.key)
-        check_restored(file + "2")
 
     def test_a_serving_node_is_backed_up_although_it_sees_another_boot_id(self):
         """As under systemd-nspawn, where the service sees the host's and a shell the container's."""

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import time
@@ -95,7 +96,7 @@ def test_an_idle_time_after_the_last_increment_is_restored(history, copy):
 def test_a_lost_end_and_a_truncated_file_are_reported(history, copy):
     copy.increments()[-1].unlink()
     assert "the end of the chain" in belfry("verify", *copy.source, status=1).stdout
-    assert "the newest increments of" in restore(copy).stderr
+    assert "the newest increments of" in copy.refusal() and "restored to" in restore(copy, "--accept-loss").stdout
     assert copy.listed()[-1]["increments"]["broken"]
     os.truncate(increments_of(copy, history.bases[-2])[0], 100)
     line = succeeds("backups", "list", copy.path).splitlines()[-2]
@@ -106,7 +107,7 @@ def test_a_manual_backup_hides_no_loss_in_a_chain_that_was_further(history, copy
     *older, newest = (copy.dir / base for base in history.bases)
     shutil.copy(newest, str(newest).replace(".backup", "-manual.backup").replace("/belfry-2", "/belfry-3"))
     hidden = [each.rename(each.with_suffix(".hidden")) for each in increments_of(copy, newest.name)]
-    assert f"the newest increments of {newest.name} are missing" in restore(copy).stderr
+    assert f"the newest increments of {newest.name} are missing" in copy.refusal()
     for each in hidden:
         each.rename(each.with_suffix(".increment"))
     for base in *older, newest:
@@ -250,8 +251,10 @@ def test_a_lost_set_is_filled_from_its_increments(tmp_path):
         operate(sets.node, "backup", partial, "--partial", "--key-file", place.key)
         later = time_text(partial.stat().st_mtime)
         cluster.wait("increments go on", lambda: remind(ada, "kept") or cut_of(place.increments()[-1]) > later, 60)
+    consistent = re.search(r"the last consistent point before it is --at (\S+)", place.refusal())[1]
+    assert consistent >= at and "older:" not in restore(place, "--at", consistent).stdout
     fill = (partial, "--fill-from", *place.source)
-    for source in fill, (*fill, "--at", at), place.source:
+    for source in fill, (*fill, "--at", at), (*place.source, "--accept-loss"):
         with contextlib.closing(Node(*FLAGS)) as node:
             report = operate(node, "restore", *source)
             assert "older: " + ", ".join(f"partition {each}" for each in sorted(sets.lost)) + " as of" in report

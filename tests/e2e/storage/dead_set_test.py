@@ -326,7 +326,7 @@ def test_survivors_without_the_system_partition_are_saved_too(saved, tmp_path):
     assert DOUBT + ": there is no quorum for partition 0" in done.stderr
     with contextlib.closing(Node(*w.flags)) as node:
         operate(node, "restore", tmp_path / "file", "--fill-from", w.older, "--key-file", w.key,
-                "--with-log", w.sets.survivors[-1].data)
+                "--with-log", w.sets.survivors[-1].data, "--accept-loss")
         assert served(node.start(), w.ada.token, "GET", "/v1/files/" + w.late_file).body == b"during the outage"
         expect(node.client(w.bob.token).get("/v1/users/me"), 401)
 

@@ -380,7 +380,7 @@ def test_a_member_at_a_new_address_continues_the_history(directory):
             written |= back_up(node, user, f"at {node.port} ")
             saved(node)
         assert not any(foreign(node) or "found backups" in node.log_text() for node in cluster.nodes)
-    assert directory.titles(user) == written
+        assert directory.titles(user) == written
 
 
 def test_increments_that_are_made_during_a_slow_listing_are_not_foreign(tmp_path, new_node):

@@ -59,7 +59,7 @@ def test_s3_is_listed_for_a_new_base_or_a_lost_parent_but_not_for_each_increment
 
         make_backup(node)
         saved(node)
-        remind(user, "a")  # the record does not name this increment yet
+        remind(user, "a")
         at = saved(node)
         bases, parent = keys(s3, ".backup"), keys(s3, ".increment")[-1]
         assert bases[-1].split("-")[1] == parent.split("-")[-4]

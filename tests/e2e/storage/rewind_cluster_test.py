@@ -47,8 +47,8 @@ def test_the_next_leader_continues_the_chain_in_s3(bucket, s3):
         survivor = cluster.running()[0]
         insist(cluster.at(survivor, user), "b")
         saved(cluster.nodes[survivor])
+        assert (bucket.titles(user), bucket.titles(user, "--at", before)) == ({"a", "b"}, {"a"})
     assert "put_object" in s3.operations
-    assert (bucket.titles(user), bucket.titles(user, "--at", before)) == ({"a", "b"}, {"a"})
 
 
 @pytest.mark.soak
@@ -95,14 +95,14 @@ def test_a_halt_is_recorded_as_a_doubt_and_a_skipped_entry_is_replayed(tmp_path,
         outage.write(outage.bystander)
         outage.wait("an increment has a doubt", lambda: time.sleep(0.5) or "recovery point unknown" in succeeds(
             "verify", place.increments()[-1], "--key-file", place.key))
-        warning = belfry("restore", *place.source, "--data", tmp_path / "doubtful", status=0).stderr
+        warning = place.refusal()
         assert "may be inconsistent" in warning and "the last consistent point before it is --at" in warning
         outage.wait("the entry is skipped",
                     lambda: belfry("partitions", "skip", 1, entry, "--data", outage.nodes[0].data).returncode == 0)
-        saved(outage.nodes[0])
+        at = saved(outage.nodes[0])
     monkeypatch.undo()
-    assert belfry("restore", *place.source, "--data", tmp_path / "data", status=0).stderr == ""
-    assert place.titles(outage.victim) == {"sound"}
+    assert belfry("restore", *place.source, "--data", tmp_path / "data", "--at", at, status=0).stderr == ""
+    assert place.titles(outage.victim, "--at", at) == {"sound"}
 
 
 @pytest.mark.soak

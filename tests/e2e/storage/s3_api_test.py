@@ -321,7 +321,8 @@ def test_credentials_that_may_list_only_full_backups(s3, tmp_path):
     assert s3.verify(0, path=PLACE).startswith("whole")
     restore = ("restore", PLACE, "--key-file", s3.source.key, "--data", tmp_path / "restored")
     assert "AccessDenied" in s3.run(1, *restore, "--at", "1s")
-    assert "using only full backups" in belfry(*restore, "--s3-endpoint", s3.endpoint, status=0).stderr
+    assert "using only full backups" in s3.run(1, *restore)
+    belfry(*restore, "--s3-endpoint", s3.endpoint, "--accept-loss", status=0)
 
 
 def test_abandoned_uploads_are_aborted_on_every_page(s3):

@@ -398,7 +398,7 @@ class Increments(StorageTest):
                     end = time.monotonic() + 4.5  # the worst moment is just before the next increment
             for i in range(3):
                 cluster.kill(i)
-        with place.restored() as node:
+        with place.restored("--accept-loss") as node:  # an increment may come between the kills
             kept = {item["title"] for user in users for item in node.client(user.token).items("/v1/reminders?limit=200")}
         self.assertEqual(kept, set(list(acknowledged)[:len(kept)]))
         lost_s = max(acknowledged.values()) - acknowledged[str(len(kept) - 1)]

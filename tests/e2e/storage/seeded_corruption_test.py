@@ -120,7 +120,7 @@ class Victim:
         if belfry("backup", file, "--data", self.node.data, "--key-file", self.key, timeout=30).returncode != 0:
             assert not file.exists()
             return False
-        succeeds("restore", file, "--data", restored, "--key-file", self.key)
+        succeeds("restore", file, "--data", restored, "--key-file", self.key, "--accept-loss")
         assert self.has_true_rows(restored)
         return True
 

@@ -99,7 +99,8 @@ def test_an_offline_backup_has_the_writes_and_changes_nothing(killed, key, tmp_p
     node, _, ids = killed
     before = contents(node)
     flushed = hashes(succeeds("verify", "--data", node.data, "--invariants"))
-    made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=1)
+    made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=0)
+    assert made.stderr == ""
     assert int(hashes(made.stdout)[1][0]) > int(flushed[1][0]) + WRITES
     assert "nothing was changed" in succeeds("recover", "--data", node.data, "--accept-loss")
     assert contents(node) == before
@@ -117,7 +118,7 @@ def test_an_offline_backup_does_not_miss_a_file_whose_deletion_is_unflushed(key,
         ok(client.delete(f"/v1/files/{file}"))
         wait("the erasure", lambda: stay_busy(node, client) or not list(Path(node.data, "files").rglob(f"*{file}*")))
         node.kill()
-        made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=1)
+        made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=0)
         assert "uploaded files" not in made.stdout + made.stderr and hashes(made.stdout)
 
 
@@ -212,6 +213,9 @@ def test_a_backup_of_a_sole_voter_with_a_corrupt_log_says_so(key, tmp_path):
         overwrite_log(node, b"long ago", lambda rest: b"?" + rest[1:])
         made = belfry("backup", tmp_path / "backup", "--data", node.data, "--key-file", key, status=1)
         assert "the log is corrupt" in made.stderr and (tmp_path / "backup").exists()
+    restore = "restore", tmp_path / "backup", "--data", tmp_path / "data", "--key-file", key
+    assert "log could not be replayed" in belfry(*restore, status=1).stderr
+    succeeds(*restore, "--accept-loss")
 
 
 @with_current_hint
@@ -233,7 +237,7 @@ def test_a_survivor_without_a_quorum_replays_the_writes(key, tmp_path):
         cluster.launch(0)
         wait("the flush", lambda: b"unflushed" in Path(node.data, "state/data.mdb").read_bytes())
         succeeds("backup", tmp_path / "backup", "--data", node.data, "--key-file", key)
-    with restored(tmp_path / "backup", key) as copy:
+    with restored(tmp_path / "backup", key, "--accept-loss") as copy:
         assert missing(copy.login("ada"), ids) == []
 
 
@@ -251,7 +255,7 @@ def test_the_advice_of_a_survivor_after_a_power_cut_keeps_the_writes(key, tmp_pa
         succeeds("backup", tmp_path / "backup", "--data", node.data, "--key-file", key)
         cluster.kill(0)
         with_log = ("--with-log", node.data) if "--with-log" in advice else ()
-        succeeds("restore", tmp_path / "backup", "--data", copy.data, "--key-file", key, *with_log)
+        succeeds("restore", tmp_path / "backup", "--data", copy.data, "--key-file", key, *with_log, "--accept-loss")
         assert missing(copy.start().login("ada"), ids) == []
 
 

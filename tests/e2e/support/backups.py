@@ -47,9 +47,9 @@ def held_backup(flags: Sequence[object], file: Path, after: int) -> Iterator[Sim
 
 
 @contextlib.contextmanager
-def restored(file: Path | str, key: str) -> Iterator[Node]:
+def restored(file: Path | str, key: str, *flags: str) -> Iterator[Node]:
     with contextlib.closing(Node()) as node:
-        succeeds("restore", file, "--data", node.data, "--key-file", key)
+        succeeds("restore", file, "--data", node.data, "--key-file", key, *flags)
         yield node.start()
 
 

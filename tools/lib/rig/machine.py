@@ -13,6 +13,7 @@ from harness import Client, Node, settings
 
 HTTP_PORT, PEER_PORT = 8080, 9080
 COMMAND_TIMEOUT_S = 60
+ASKS_FOR_CONSENT = "or add --accept-loss"
 ALARM = re.compile(r"^.*(?:CHECK failed|Sanitizer|is corrupt|corruption detected|a corrupt row|replicas differ).*$",
                    re.M)
 
@@ -104,3 +105,14 @@ class Machine(Node, abc.ABC):
         if status != 0:
             raise CommandFailed(f"belfry {arguments[0]} on {self.name}: {output.strip()}")
         return output
+
+    def restore(self, *arguments: str | Path) -> bool:
+        """As an operator who has nothing better. Returns whether the restore has asked for --accept-loss."""
+        try:
+            self.command("restore", *arguments)
+        except CommandFailed as refusal:
+            if ASKS_FOR_CONSENT not in str(refusal):
+                raise
+            self.command("restore", *arguments, "--accept-loss")
+            return True
+        return False

@@ -232,7 +232,7 @@ def restore_onto(lab: Lab, source: Machine, target: Machine) -> None:
     if target.is_running():
         target.stop()
     target.erase()
-    target.command("restore", backup, "--key-file", lab.backup_key)
+    target.restore(backup, "--key-file", lab.backup_key)
     backup.unlink()
 
 

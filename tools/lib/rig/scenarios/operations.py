@@ -93,7 +93,7 @@ def restore_cluster(stage: Stage, first: Machine, *source: str | Path) -> None:
     lab = stage.lab
     for machine in lab.members + lab.guests:
         machine.erase()
-    first.command("restore", *source, "--key-file", lab.backup_key)
+    first.restore(*source, "--key-file", lab.backup_key)
     stage.did(f"erased all nodes and restored {first.name}")
     lab.start(first)
     lab.start(*(member for member in lab.members if member is not first), *lab.guests)

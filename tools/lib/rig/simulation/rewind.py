@@ -65,7 +65,7 @@ def rewind(stage: Stage) -> None:
         stage.restored = cut - DRIFT_S, cut + DRIFT_S
     stage.traffic.workload(Files).copied_at = seen[point]
     first.erase()
-    first.command("restore", PLACE, *key)  # replays the whole newest chain
+    first.restore(PLACE, *key)  # replays the whole newest chain
     lab.flags += ["--backup-increment-s", "0", "--backup-every-s", "0"]
     operations.restore_cluster(stage, first, PLACE, "--at", cut_of(point).isoformat())
     stage.did(f"went back to {cut_of(point).time().isoformat('milliseconds')}")

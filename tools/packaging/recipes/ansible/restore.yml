@@ -81,6 +81,7 @@
     - name: Start the restore
       ansible.builtin.command: >-
         flock {{ plan }} {{ restore }} --plan {{ plan }} --node {{ inventory_hostname }}:9080 --data {{ data }}
+        {{ '--accept-loss' if '--accept-loss' in belfry_restore_options | default([]) else '' }}
       async: 172800
       poll: 0
       register: started

@@ -21,7 +21,7 @@ def restore(site: Site, *options: str, excuse: str = "") -> bool:
     site.spare.erase()
     site.figures["restores"] += 1
     try:
-        site.spare.command("restore", *site.source, *options)
+        site.figures["restores with --accept-loss"] += site.spare.restore(*site.source, *options)
     except CommandFailed as refusal:
         if site.has_rival and "--cluster" in str(refusal) and "--cluster" not in options:
             return restore(site, *options, "--cluster", site.cluster, excuse=excuse)

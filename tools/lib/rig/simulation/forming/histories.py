@@ -10,7 +10,7 @@ from datetime import datetime, timezone
 
 from harness.client import expect
 from rig.lab import require
-from rig.machine import Machine
+from rig.machine import ASKS_FOR_CONSENT, Machine
 from rig.simulation.forming.site import BALLAST, Site
 from rig.simulation.launcher import BINARY
 
@@ -83,7 +83,11 @@ class Ledger:
         """Returns the restored writes, or None after a refusal; and the output."""
         spare.erase()
         self.site.figures["restores"] += 1
-        status, output = spare.execute([BINARY, "restore", *self.source, "--data", spare.data, *options])
+        command = [BINARY, "restore", *self.source, "--data", spare.data, *options]
+        status, output = spare.execute(command)
+        if status != 0 and ASKS_FOR_CONSENT in output:
+            self.site.figures["restores with --accept-loss"] += 1
+            status, output = spare.execute([*command, "--accept-loss"])
         self.site.log(f"restore {' '.join(options)}: {output}")
         if status != 0:
             return None, output

@@ -1,0 +1,104 @@
+"""A restore that may lose acknowledged writes needs --accept-loss.
+
+catalog_test.py has the chains with a lost end or a lost set, and unflushed_test.py the node with a corrupt log.
+"""
+import contextlib
+import shutil
+
+import pytest
+from backups import DOUBT, hashes, make_backup
+from chains import SMALL, Place, remind, saved, status, titles
+from fake_s3 import FakeS3
+from harness import Cluster, Node, wait
+from harness.cli import fails, operate, succeeds
+from releases import LAST_RELEASE, fixture_folders, release_binary
+
+CONSENT = "add --accept-loss"
+NODES = "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3"
+
+
+@pytest.fixture
+def place(tmp_path):
+    return Place(tmp_path)
+
+
+@pytest.fixture(params=fixture_folders("doubts"), ids=lambda folder: folder.name)
+def stopped_member(request, tmp_path):
+    shutil.unpack_archive(request.param / "files.tar.xz", tmp_path)
+    return Place(tmp_path, str(tmp_path / "backup"))
+
+
+def test_a_releases_backup_of_a_stopped_member_needs_consent(stopped_member):
+    refusal = stopped_member.refusal()
+    assert refusal.count(DOUBT) == 1 and CONSENT in refusal
+    output = succeeds("restore", *stopped_member.source, "--data", stopped_member.folder / "data", "--accept-loss")
+    assert hashes(output) == hashes(succeeds("verify", *stopped_member.source)) != {}
+
+
+def test_a_plan_and_each_share_need_consent_too(stopped_member):
+    plan = stopped_member.folder / "plan"
+    planning = "restore", *stopped_member.source, "--nodes", NODES, "--write-plan", plan
+    assert CONSENT in fails(*planning) and not plan.exists()
+    succeeds(*planning, "--accept-loss")
+    share = "--plan", plan, "--node", "127.0.0.1:1"
+    assert CONSENT in stopped_member.refusal(*share)
+    succeeds("restore", *stopped_member.source, *share, "--data", stopped_member.folder / "data", "--accept-loss")
+
+
+@pytest.mark.needs("time")
+def test_the_backup_of_a_member_that_has_missed_writes_needs_consent(place):
+    """Stopped, and then running without a quorum. Its test restore still passes."""
+    stopped = Place(place.folder, str(place.folder / "stopped"))
+    with Cluster(3, *SMALL, *place.flags[:4], "--verify-backups", "1") as cluster:
+        user, member = cluster.signup(2, "ada"), cluster.nodes[2]
+        remind(user, "kept")
+        cluster.stop(2)
+        cluster.wait("the write succeeds",
+                     lambda: cluster.at(0, user).post("/v1/reminders", {"title": "missed"}).status == 201)
+        assert "a restore needs --accept-loss" in operate(member, "backup", *stopped.source)
+        cluster.kill(0)
+        cluster.kill(1)
+        killed = "backup", place.folder / "killed", *place.source[1:], "--data", cluster.nodes[0].data
+        assert "--with-log and --accept-loss" in fails(*killed)
+        cluster.launch(2)
+        cluster.wait("it responds", lambda: cluster.get(2, "/metrics")[0] == 200)
+        assert make_backup(member)["last"]["ok"]
+        cluster.wait("the test restore", lambda: "restore drill succeeded" in member.log_text())
+    for source in stopped, place:
+        assert DOUBT in source.refusal() and "a restore needs --accept-loss" in succeeds("verify", *source.source)
+        assert source.titles(user, "--accept-loss") == {"kept"}
+
+
+@pytest.mark.needs("time")
+def test_s3_shows_the_loss_of_the_last_increment_of_a_killed_writer(tmp_path):
+    with contextlib.closing(FakeS3()) as s3:
+        bucket = Place.in_s3(tmp_path, s3.server_port)
+        with bucket.node() as node:
+            user = node.signup("ada")
+            remind(user, "kept")
+            saved(node)
+            before, known = status(node)["increments"]["restorable_until"], set(s3.objects)
+            remind(user, "lost")
+            wait("it is announced", lambda: status(node)["increments"]["restorable_until"] > before, 40)
+            node.kill()
+        for key in [key for key in s3.objects if key.endswith(".increment") and key not in known]:
+            del s3.objects[key]
+        assert "the newest increments of" in bucket.refusal()
+        assert bucket.titles(user, "--accept-loss") == {"kept"}
+
+
+@pytest.mark.needs("history")
+def test_the_last_release_restores_a_marked_backup_of_its_own_data(place):
+    old, file = release_binary(LAST_RELEASE), Place(place.folder, str(place.folder / "backup"))
+    with Cluster(2, *SMALL, start=False) as cluster:
+        for node in cluster.nodes:
+            node.binary = old
+        cluster.start()
+        user = cluster.signup(0, "ada")
+        remind(user, "kept")
+        cluster.stop(0)
+        succeeds("backup", *file.source, "--data", cluster.nodes[0].data)
+    assert CONSENT in file.refusal()
+    with contextlib.closing(Node("--workers", "1", binary=old)) as node:
+        operate(node, "restore", *file.source)
+        assert titles(node.start(), user) == {"kept"}
