@@ -226,9 +226,9 @@ class Restored(HostsTest):
     """Two of three are lost for good, the third is restored as a new cluster, and then the two come back."""
     count = 4
 
-    def restore(self, host, backup):
+    def restore(self, host, backup, *flags):
         os.rename(host.data, host.data + "-old-%d" % time.monotonic_ns())
-        succeeds("restore", backup, "--data", host.data, "--key-file", self.hosts.secret)
+        succeeds("restore", backup, "--data", host.data, "--key-file", self.hosts.secret, *flags)
 
     def test_the_lost_ones_come_back(self):
         h1, h2, h3, h4 = self.hosts
@@ -256,7 +256,7 @@ class Restored(HostsTest):
         self.hosts.wait("h1 misses both", lambda: {"h2:9080", "h3:9080"} <= set(re.findall(r"h\d:9080", h1.ask("GET", "/readyz")[1])))
         h1.operate("backup", backup + "2", "--key-file", self.hosts.secret)
         h1.stop()
-        self.restore(h1, backup + "2")
+        self.restore(h1, backup + "2", "--accept-loss")
         h1.launch(*JOIN)
         self.wait_ready(h1)
         self.assertEqual(h1.sign_up("ada"), 409)

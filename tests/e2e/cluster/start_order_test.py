@@ -45,7 +45,7 @@ class Site(Cluster):
             shutil.rmtree(self.nodes[i].data)
 
     def restore(self, i):
-        operate(self.nodes[i], "restore", *self.backup)
+        operate(self.nodes[i], "restore", *self.backup, "--accept-loss")  # it may be from before all elections
         self.launch(i)
         self.wait("the restored node runs", lambda: self.get(i, "/metrics")[0] == 200)
 
