@@ -188,6 +188,8 @@ enum {
     LEASE_ERROR_SINCE = 9,      /* a dead letter says that its last lease ended */
     WALL_BLOCKS_SINCE = 9,      /* a withheld wall takes no reactions, and a block changes its rights number */
     ENABLED_HEIR_SINCE = 9,     /* a disabled heir passes a community on */
+    MOVED_SEALS_SINCE = 9,      /* a moved community keeps what is hidden from an heir */
+    GPS_PENDING_SINCE = 9,      /* an upload remembers the metadata that its last part has cut */
     EMAIL_KEY_SINCE = 9,        /* actors/auth/email_key.h */
     RECOVERY_RULES_SINCE = 9,   /* claims keep a verification link from setting a password; a sign-up is recorded */
     INVITED_SINCE = 9,          /* a new account can be invited, have claims, or only want its address */

@@ -1,4 +1,6 @@
 /* A community as a list of items, page by page. */
+#include <sys/param.h>
+
 #include "actors/auth/auth.h"
 #include "actors/files/files.h"
 #include "actors/files/limits.h"
@@ -7,7 +9,7 @@
 #include "actors/messages/live.h"
 #include "actors/messages/search.h"
 #include "actors/moves/inner.h"
-#include "actors/spaces/record.h"
+#include "actors/spaces/seal.h"
 #include "node/base/endian.h"
 #include "node/base/text.h"
 #include "node/base/walk.h"
@@ -56,8 +58,10 @@ struct exporting {
     struct query_context *ctx;
     struct rows *rows;
     struct id space;
+    struct space_state state;
     struct place at;
     struct buf items, list; /* list: of the item that is being made */
+    int items_len;
 };
 
 /* ---- the cursor ---- */
@@ -116,8 +120,27 @@ static enum err next_row(struct rows *rows, uint8_t table, struct id prefix, str
         struct move_item item_ = {0};                             \
         MOVE_SET(move_item, &item_, member, value);               \
         field_objects_add(&(e)->items, move_item_fields, &item_); \
+        (e)->items_len++;                                         \
     } while (0)
 #define COPY(type, to, from, member) MOVE_SET(type, to, member, (from)->member)
+
+static struct bytes append(struct exporting *e, struct bytes list, const struct field *fields, const void *item)
+{
+    struct buf longer = {0};
+    buf_add_bytes(&longer, list);
+    field_objects_add(&longer, fields, item);
+    list = arena_copy(e->ctx->arena, buf_bytes(&longer));
+    buf_free(&longer);
+    return list;
+}
+
+/* Moves e->list to the arena. */
+static struct bytes take_list(struct exporting *e)
+{
+    struct bytes list = arena_copy(e->ctx->arena, buf_bytes(&e->list));
+    e->list.len = 0;
+    return list;
+}
 
 /* With the name that he has now: one that a row has kept may be somebody else's. */
 static enum err find_person(struct exporting *e, struct id id, struct moved_person *out)
@@ -188,7 +211,10 @@ static enum err add_role(struct exporting *e, struct bytes value)
     return OK;
 }
 
-static enum err list_override(struct exporting *e, struct bytes item)
+/* A role that was deleted after an inheritance still decides who reads the sealed history. */
+enum deleted_roles { SKIP_DELETED, KEEP_DELETED };
+
+static enum err list_override(struct exporting *e, struct bytes item, enum deleted_roles deleted)
 {
     struct override said = {0};
     struct moved_override out = {0};
@@ -197,7 +223,7 @@ static enum err list_override(struct exporting *e, struct bytes item)
         struct moved_person who;
         TRY(find_person(e, said.role, &who));
         MOVE_SET(moved_override, &out, member, who);
-    } else {
+    } else if (deleted == SKIP_DELETED) {
         TRY(find_role(e, said.role));
     }
     COPY(moved_override, &out, &said, role);
@@ -206,6 +232,39 @@ static enum err list_override(struct exporting *e, struct bytes item)
     COPY(moved_override, &out, &said, from_ms);
     COPY(moved_override, &out, &said, again_ms);
     field_objects_add(&e->list, moved_override_fields, &out);
+    return OK;
+}
+
+static enum err add_seal(struct exporting *e, struct id channel, struct bytes item)
+{
+    struct history_seal seal = {0};
+    struct moved_seal out = {0};
+    TRY(field_unpack(history_seal_fields, item, &seal));
+    MOVE_SET(moved_seal, &out, path, BYTES_NONE);
+    while (field_objects_next(&seal.path, &item)) {
+        struct channel then = {0};
+        struct moved_level level = {0};
+        TRY(field_unpack(channel_fields, item, &then));
+        while (field_objects_next(&then.overrides, &item)) {
+            TRY(none_is_ok(list_override(e, item, KEEP_DELETED)));
+        }
+        MOVE_SET(moved_level, &level, overrides, take_list(e));
+        COPY(moved_level, &level, &then, from_ms);
+        out.path = append(e, out.path, moved_level_fields, &level);
+    }
+    while (field_objects_next(&seal.viewers, &item)) {
+        struct space_role role = {0};
+        struct moved_viewer viewer = {0};
+        TRY(field_unpack(space_role_fields, item, &role));
+        MOVE_SET(moved_viewer, &viewer, role, role.id);
+        COPY(moved_viewer, &viewer, &role, from_ms);
+        field_objects_add(&e->list, moved_viewer_fields, &viewer);
+    }
+    MOVE_SET(moved_seal, &out, viewers, take_list(e));
+    MOVE_SET(moved_seal, &out, channel, channel);
+    COPY(moved_seal, &out, &seal, sealed_ms);
+    COPY(moved_seal, &out, &seal, from_ms);
+    ADD_ITEM(e, seal, out);
     return OK;
 }
 
@@ -218,7 +277,7 @@ static enum err add_channel(struct exporting *e, struct bytes value)
         return OK;
     }
     while (field_objects_next(&channel.overrides, &value)) {
-        TRY(none_is_ok(list_override(e, value)));
+        TRY(none_is_ok(list_override(e, value, SKIP_DELETED)));
     }
     COPY(moved_channel, &out, &channel, id);
     if (!id_is_none(channel.parent)) {
@@ -227,16 +286,19 @@ static enum err add_channel(struct exporting *e, struct bytes value)
     COPY(moved_channel, &out, &channel, type);
     COPY(moved_channel, &out, &channel, name);
     COPY(moved_channel, &out, &channel, topic);
-    MOVE_SET(moved_channel, &out, overrides, buf_bytes(&e->list));
+    MOVE_SET(moved_channel, &out, overrides, take_list(e));
     COPY(moved_channel, &out, &channel, position);
     COPY(moved_channel, &out, &channel, created_at);
     COPY(moved_channel, &out, &channel, updated_at);
     COPY(moved_channel, &out, &channel, from_ms);
     ADD_ITEM(e, channel, out);
+    while (field_objects_next(&channel.seals, &value)) {
+        TRY(add_seal(e, channel.id, value));
+    }
     return OK;
 }
 
-static enum err list_roles(struct exporting *e, struct bytes ids, bool restriction)
+static enum err list_roles(struct exporting *e, struct bytes ids, bool restriction, enum deleted_roles deleted)
 {
     for (size_t at = 0; at + sizeof(struct id) <= ids.len; at += sizeof(struct id)) {
         struct moved_hold hold = {0};
@@ -244,7 +306,7 @@ static enum err list_roles(struct exporting *e, struct bytes ids, bool restricti
         memcpy(role.b, ids.ptr + at, sizeof role.b);
         MOVE_SET(moved_hold, &hold, role, role);
         MOVE_SET(moved_hold, &hold, restriction, restriction);
-        enum err err = find_role(e, role);
+        enum err err = deleted == KEEP_DELETED ? OK : find_role(e, role);
         TRY(none_is_ok(err));
         if (err == OK) {
             field_objects_add(&e->list, moved_hold_fields, &hold);
@@ -258,7 +320,7 @@ static enum err add_leaver(struct exporting *e, struct bytes value)
     struct moved_member out = {0};
     struct moved_person who;
     TRY(find_person(e, e->at.last, &who));
-    TRY(list_roles(e, value, false));
+    TRY(list_roles(e, value, false, SKIP_DELETED));
     MOVE_SET(moved_member, &out, who, who);
     MOVE_SET(moved_member, &out, roles, buf_bytes(&e->list));
     ADD_ITEM(e, leaver, out);
@@ -279,6 +341,26 @@ static enum err add_ban(struct exporting *e, struct bytes value)
     return OK;
 }
 
+/* The export drops deleted roles from a member, which is a change of their roles. So everybody who was there at an
+ * inheritance gets past roles, and the importing cluster need not know when the last one was. */
+static enum err set_past_roles(struct exporting *e, const struct member *member, struct moved_member *out)
+{
+    struct standing who = {.state = e->state, .member = *member};
+    struct bytes item;
+    TRY(seals_keep_roles(e->ctx->arena, &who));
+    while (field_objects_next(&who.member.past_roles, &item)) {
+        struct past_roles past = {0};
+        struct moved_past_roles moved = {0};
+        TRY(field_unpack(past_roles_fields, item, &past));
+        TRY(list_roles(e, past.roles, false, KEEP_DELETED));
+        TRY(list_roles(e, past.restrictions, true, KEEP_DELETED));
+        MOVE_SET(moved_past_roles, &moved, roles, take_list(e));
+        COPY(moved_past_roles, &moved, &past, inherited_ms);
+        MOVE_SET(moved_member, out, past_roles, append(e, out->past_roles, moved_past_roles_fields, &moved));
+    }
+    return OK;
+}
+
 static enum err add_member(struct exporting *e, struct bytes value)
 {
     struct member member = {0};
@@ -286,8 +368,9 @@ static enum err add_member(struct exporting *e, struct bytes value)
     struct moved_person who;
     TRY(field_unpack(member_fields, value, &member));
     TRY(find_person(e, member.id, &who));
-    TRY(list_roles(e, member.roles, false));
-    TRY(list_roles(e, member.restrictions, true));
+    TRY(set_past_roles(e, &member, &out));
+    TRY(list_roles(e, member.roles, false, SKIP_DELETED));
+    TRY(list_roles(e, member.restrictions, true, SKIP_DELETED));
     MOVE_SET(moved_member, &out, who, who);
     if (member.nickname.len > 0) {
         COPY(moved_member, &out, &member, nickname);
@@ -480,26 +563,27 @@ static enum err next_of_stage(struct exporting *e)
 /* Roles, channels and members fit together only if no right has changed between their pages. */
 static enum err open_page(struct exporting *e, struct bytes cursor)
 {
-    struct space_state state = {0};
     struct id newest;
     struct bytes value;
     TRY(rows_get(e->rows, TABLE_SPACE, id_bytes(&e->space), &value));
-    TRY(record_load(e->rows, NULL, TABLE_SPACE_STATE, id_bytes(&e->space), space_state_fields, &state));
-    TRY(state.closed ? ERR_CONFLICT : OK);
+    TRY(record_load(e->rows, NULL, TABLE_SPACE_STATE, id_bytes(&e->space), space_state_fields, &e->state));
+    TRY(e->state.closed ? ERR_CONFLICT : OK);
     if (cursor.len > 0) {
         TRY(read_place(cursor, &e->at) ? OK : ERR_INVALID_CURSOR);
-        return e->at.stage > STAGE_MEMBERS || e->at.rights_rose == state.rights_rose ? OK : ERR_CONFLICT;
+        return e->at.stage > STAGE_MEMBERS || e->at.rights_rose == e->state.rights_rose ? OK : ERR_CONFLICT;
     }
     TRY(message_log_newest(e->rows, id_partition(e->space), &newest));
     e->at.until_ms = id_ms(newest) > e->ctx->now_ms ? id_ms(newest) : e->ctx->now_ms;
-    e->at.rights_rose = state.rights_rose;
+    e->at.rights_rose = e->state.rights_rose;
     return OK;
 }
 
 static enum err fill_page(struct exporting *e)
 {
     struct place *at = &e->at;
-    for (int i = 0; i < LIMIT_MOVE_ITEMS && e->items.len < LIMIT_MOVE_PAGE_BYTES && at->stage < STAGE_DONE; i++) {
+    for (int i = 0;
+         MAX(i, e->items_len) < LIMIT_MOVE_ITEMS && e->items.len < LIMIT_MOVE_PAGE_BYTES && at->stage < STAGE_DONE;
+         i++) {
         enum err err = next_of_stage(e);
         TRY(none_is_ok(err));
         if (err == ERR_NOT_FOUND) {

@@ -1,10 +1,11 @@
 #include "actors/moves/item.h"
 
 #include "actors/auth/limits.h"
+#include "actors/features.h"
 #include "actors/files/limits.h"
 #include "actors/messages/limits.h"
 #include "actors/moves/limits.h"
-#include "actors/spaces/record.h"
+#include "actors/spaces/seal.h"
 
 static const char *const channel_types[] = {"text", "voice", "folder", NULL};
 static const char *const pictures[] = {"icon", "banner", NULL};
@@ -61,16 +62,42 @@ const struct field moved_channel_fields[] = {
     MS(10, moved_channel, from_ms, FIELD_REQUIRED),
     FIELDS_END};
 
+const struct field moved_viewer_fields[] = {FIELD_ID(1, moved_viewer, role, FIELD_REQUIRED),
+                                            MS(2, moved_viewer, from_ms, FIELD_REQUIRED), FIELDS_END};
+
+const struct field moved_level_fields[] = {FIELD_OBJECTS(1, moved_level, overrides, moved_override_fields,
+                                                         struct moved_override, 0, LIMIT_CHANNEL_OVERRIDES,
+                                                         FIELD_REQUIRED),
+                                           MS(2, moved_level, from_ms, FIELD_REQUIRED), FIELDS_END};
+
+const struct field moved_seal_fields[] = {
+    FIELD_ID(1, moved_seal, channel, FIELD_REQUIRED),
+    MS(2, moved_seal, sealed_ms, FIELD_REQUIRED),
+    MS(3, moved_seal, from_ms, FIELD_REQUIRED),
+    FIELD_OBJECTS(4, moved_seal, viewers, moved_viewer_fields, struct moved_viewer, 0, LIMIT_SPACE_ROLES + 1,
+                  FIELD_REQUIRED),
+    FIELD_OBJECTS(5, moved_seal, path, moved_level_fields, struct moved_level, 0, 2, FIELD_REQUIRED),
+    FIELDS_END};
+
 const struct field moved_hold_fields[] = {FIELD_ID(1, moved_hold, role, FIELD_REQUIRED),
                                           FIELD_BOOL(2, moved_hold, restriction, 0), FIELDS_END};
 
-const struct field moved_member_fields[] = {PERSON(1, moved_member, who, FIELD_REQUIRED),
-                                            NAME(2, moved_member, nickname, 0),
-                                            FIELD_OBJECTS(3, moved_member, roles, moved_hold_fields, struct moved_hold,
-                                                          0, LIMIT_ROLES_OF_MEMBER, FIELD_REQUIRED),
-                                            FIELD_TIME(4, moved_member, joined_at, 0),
-                                            MS(5, moved_member, joined_ms, 0),
-                                            FIELDS_END};
+const struct field moved_past_roles_fields[] = {MS(1, moved_past_roles, inherited_ms, FIELD_REQUIRED),
+                                                FIELD_OBJECTS(2, moved_past_roles, roles, moved_hold_fields,
+                                                              struct moved_hold, 0, 2LL * LIMIT_ROLES_OF_MEMBER,
+                                                              FIELD_REQUIRED),
+                                                FIELDS_END};
+
+const struct field moved_member_fields[] = {
+    PERSON(1, moved_member, who, FIELD_REQUIRED),
+    NAME(2, moved_member, nickname, 0),
+    FIELD_OBJECTS(3, moved_member, roles, moved_hold_fields, struct moved_hold, 0, LIMIT_ROLES_OF_MEMBER,
+                  FIELD_REQUIRED),
+    FIELD_TIME(4, moved_member, joined_at, 0),
+    MS(5, moved_member, joined_ms, 0),
+    {FIELD_AT(TYPE_OBJECTS, 6, moved_member, past_roles, 0), .sub = moved_past_roles_fields,
+     .sub_size = sizeof(struct moved_past_roles), .max = LIMIT_CHANNEL_SEALS, .since = MOVED_SEALS_SINCE},
+    FIELDS_END};
 
 const struct field moved_ban_fields[] = {
     PERSON(1, moved_ban, who, FIELD_REQUIRED),
@@ -111,18 +138,20 @@ const struct field moved_reaction_fields[] = {
     PERSON(1, moved_reaction, who, FIELD_REQUIRED),
     FIELD_STRING(2, moved_reaction, emoji, 1, LIMIT_EMOJI_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES), FIELDS_END};
 
-const struct field move_item_fields[] = {FIELD_OBJECT(1, move_item, space, moved_space_fields, 0),
-                                         FIELD_OBJECT(2, move_item, role, moved_role_fields, 0),
-                                         FIELD_OBJECT(3, move_item, channel, moved_channel_fields, 0),
-                                         FIELD_OBJECT(4, move_item, leaver, moved_member_fields, 0),
-                                         FIELD_OBJECT(5, move_item, ban, moved_ban_fields, 0),
-                                         FIELD_OBJECT(6, move_item, member, moved_member_fields, 0),
-                                         FIELD_OBJECT(7, move_item, file, moved_file_fields, 0),
-                                         FIELD_ENUM(8, move_item, picture, pictures, 0),
-                                         FIELD_OBJECT(9, move_item, message, moved_message_fields, 0),
-                                         FIELD_OBJECT(10, move_item, reaction, moved_reaction_fields, 0),
-                                         FIELD_BOOL(11, move_item, end, 0),
-                                         FIELDS_END};
+const struct field move_item_fields[] = {
+    FIELD_OBJECT(1, move_item, space, moved_space_fields, 0),
+    FIELD_OBJECT(2, move_item, role, moved_role_fields, 0),
+    FIELD_OBJECT(3, move_item, channel, moved_channel_fields, 0),
+    FIELD_OBJECT(4, move_item, leaver, moved_member_fields, 0),
+    FIELD_OBJECT(5, move_item, ban, moved_ban_fields, 0),
+    FIELD_OBJECT(6, move_item, member, moved_member_fields, 0),
+    FIELD_OBJECT(7, move_item, file, moved_file_fields, 0),
+    FIELD_ENUM(8, move_item, picture, pictures, 0),
+    FIELD_OBJECT(9, move_item, message, moved_message_fields, 0),
+    FIELD_OBJECT(10, move_item, reaction, moved_reaction_fields, 0),
+    FIELD_BOOL(11, move_item, end, 0),
+    {FIELD_AT(TYPE_OBJECT, 12, move_item, seal, 0), .sub = moved_seal_fields, .since = MOVED_SEALS_SINCE},
+    FIELDS_END};
 
 bool move_is_whole(const struct field *fields, const void *in)
 {

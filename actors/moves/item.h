@@ -48,10 +48,38 @@ struct moved_channel {
     int64_t position, created_at, updated_at, from_ms;
 };
 
+struct moved_viewer {
+    struct fieldset set;
+    struct id role;
+    int64_t from_ms;
+};
+
+struct moved_level {
+    struct fieldset set;
+    struct bytes overrides; /* of struct moved_override */
+    int64_t from_ms;
+};
+
+/* History that is hidden from an heir (actors/spaces/seal.h). Its roles may have been deleted since. */
+struct moved_seal {
+    struct fieldset set;
+    struct id channel;
+    int64_t sealed_ms, from_ms;
+    struct bytes viewers; /* of struct moved_viewer */
+    struct bytes path;    /* of struct moved_level: the folder, if there was one, and the channel */
+};
+
 struct moved_hold {
     struct fieldset set;
     struct id role;
     bool restriction;
+};
+
+/* What a member held at an inheritance, deleted roles included. */
+struct moved_past_roles {
+    struct fieldset set;
+    int64_t inherited_ms;
+    struct bytes roles; /* of struct moved_hold */
 };
 
 /* Also somebody who has left. */
@@ -61,6 +89,7 @@ struct moved_member {
     struct bytes nickname;
     struct bytes roles; /* of struct moved_hold */
     int64_t joined_at, joined_ms;
+    struct bytes past_roles; /* of struct moved_past_roles */
 };
 
 struct moved_ban {
@@ -109,6 +138,7 @@ struct move_item {
     struct moved_space space;
     struct moved_role role;
     struct moved_channel channel; /* folders first */
+    struct moved_seal seal;       /* after its channel */
     struct moved_member leaver;
     struct moved_ban ban;
     struct moved_member member;
@@ -121,7 +151,8 @@ struct move_item {
 
 extern const struct field moved_person_fields[], moved_space_fields[], moved_role_fields[], moved_override_fields[],
     moved_channel_fields[], moved_hold_fields[], moved_member_fields[], moved_ban_fields[], moved_file_fields[],
-    moved_mention_fields[], moved_message_fields[], moved_reaction_fields[], move_item_fields[];
+    moved_mention_fields[], moved_message_fields[], moved_reaction_fields[], moved_viewer_fields[],
+    moved_level_fields[], moved_seal_fields[], moved_past_roles_fields[], move_item_fields[];
 /* For a struct whose table has its name. */
 #define MOVE_SET(type, ptr, member, value) FIELD_SET(type##_fields, ptr, struct type, member, value)
 #define MOVE_HAS(type, ptr, member) FIELD_HAS(type##_fields, ptr, struct type, member)

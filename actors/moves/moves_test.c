@@ -118,6 +118,11 @@ static void make_item(struct model *m, unsigned sort, uint64_t step, struct buf 
         return;
     case 6: buf_add_str(out, "\"picture\":\"icon\""); return;
     case 7: buf_printf(out, "\"reaction\":{\"who\":%s,\"emoji\":\"%d\"}", who, coin); return;
+    case 8:
+        buf_printf(out, "\"seal\":{\"channel\":\"%s\",\"sealed_ms\":1,\"from_ms\":2,", a);
+        buf_printf(out, "\"viewers\":[{\"role\":\"%s\",\"from_ms\":0}],\"path\":[{\"from_ms\":0,\"overrides\":[", b);
+        buf_printf(out, "{\"role\":\"%s\",\"allow\":64,\"deny\":0,\"from_ms\":0,\"again_ms\":0}]}]}", c);
+        return;
     default:
         buf_printf(out,
                    "\"message\":{\"id\":\"%s\",\"channel\":\"%s\",\"who\":%s,\"answered\":%s,\"pinned\":true,\"created_"

@@ -104,18 +104,27 @@ static enum err add_override(const struct taking *t, struct bytes item, struct b
     return OK;
 }
 
+/* Converts each element of a list with `add`. Arena memory. */
+static enum err convert(const struct taking *t, struct bytes list,
+                        enum err (*add)(const struct taking *t, struct bytes item, struct buf *out), struct bytes *out)
+{
+    struct buf converted = {0};
+    struct bytes item;
+    enum err err = OK;
+    while (err == OK && field_objects_next(&list, &item)) {
+        err = add(t, item, &converted);
+    }
+    *out = keep(t, &converted);
+    return err;
+}
+
 static enum err take_channel(struct taking *t, const struct moved_channel *from)
 {
     struct channel channel = {0};
-    struct bytes rest = from->overrides, item;
-    struct buf overrides = {0};
+    struct bytes overrides;
     struct id id;
-    enum err err = OK;
-    while (err == OK && field_objects_next(&rest, &item)) {
-        err = add_override(t, item, &overrides);
-    }
-    CHANNEL_SET(&channel, overrides, keep(t, &overrides));
-    TRY(err);
+    TRY(convert(t, from->overrides, add_override, &overrides));
+    CHANNEL_SET(&channel, overrides, overrides);
     TRY(new_id(t, from->id, SORT_CHANNEL, &id));
     CHANNEL_SET(&channel, id, id);
     if (!id_is_none(from->parent)) {
@@ -145,22 +154,46 @@ static enum err add_hold(const struct taking *t, struct bytes item, struct buf *
     return OK;
 }
 
+static enum err take_holds(const struct taking *t, struct bytes holds, bool left, struct member *out)
+{
+    struct buf roles = {0}, restrictions = {0};
+    struct bytes item;
+    enum err err = OK;
+    while (err == OK && field_objects_next(&holds, &item)) {
+        err = add_hold(t, item, &roles, left ? &roles : &restrictions);
+    }
+    MEMBER_SET(out, roles, keep(t, &roles));
+    MEMBER_SET(out, restrictions, keep(t, &restrictions));
+    return err;
+}
+
+static enum err add_past_roles(const struct taking *t, struct bytes item, struct buf *out)
+{
+    struct moved_past_roles from = {0};
+    struct past_roles past = {0};
+    struct member then = {0};
+    TRY(field_unpack(moved_past_roles_fields, item, &from));
+    TRY(take_holds(t, from.roles, false, &then));
+    PAST_SET(&past, inherited_ms, new_ms(t, from.inherited_ms));
+    PAST_SET(&past, roles, then.roles);
+    PAST_SET(&past, restrictions, then.restrictions);
+    field_objects_add(out, past_roles_fields, &past);
+    return OK;
+}
+
 static enum err take_member(struct taking *t, const struct moved_member *from, bool left)
 {
     const struct move_match *who = move_find_person(t, from->who.id);
     struct member member = {0};
-    struct bytes rest = from->roles, item;
-    struct buf roles = {0}, restrictions = {0};
-    enum err err = OK;
+    struct bytes past_roles;
     if (who == NULL) {
         return OK;
     }
-    while (err == OK && field_objects_next(&rest, &item)) {
-        err = add_hold(t, item, &roles, left ? &roles : &restrictions);
+    TRY(take_holds(t, from->roles, left, &member));
+    TRY(convert(t, from->past_roles, add_past_roles, &past_roles));
+    if (past_roles.len > 0) {
+        MEMBER_SET(&member, past_roles, past_roles);
     }
-    MEMBER_SET(&member, roles, keep(t, &roles));
-    MEMBER_SET(&member, restrictions, keep(t, &restrictions));
-    TRY(err);
     MEMBER_SET(&member, id, who->account);
     MEMBER_SET(&member, username, who->username);
     if (from->nickname.len > 0) {
@@ -462,6 +495,49 @@ static enum err take_reaction(struct taking *t, const struct moved_reaction *fro
     return err == ERR_NOT_FOUND ? OK : err; /* the message has gone with its author's account since */
 }
 
+/* ---- history that is hidden from an heir ---- */
+
+static enum err add_viewer(const struct taking *t, struct bytes item, struct buf *out)
+{
+    struct moved_viewer from = {0};
+    struct space_role role = {0};
+    struct id id;
+    TRY(field_unpack(moved_viewer_fields, item, &from));
+    TRY(new_role(t, from.role, &id));
+    ROLE_SET(&role, id, id);
+    ROLE_SET(&role, from_ms, new_ms(t, from.from_ms));
+    field_objects_add(out, space_role_fields, &role);
+    return OK;
+}
+
+static enum err add_level(const struct taking *t, struct bytes item, struct buf *out)
+{
+    struct moved_level from = {0};
+    struct channel level = {0};
+    struct bytes overrides;
+    TRY(field_unpack(moved_level_fields, item, &from));
+    TRY(convert(t, from.overrides, add_override, &overrides));
+    CHANNEL_SET(&level, overrides, overrides);
+    CHANNEL_SET(&level, from_ms, new_ms(t, from.from_ms));
+    field_objects_add(out, channel_fields, &level);
+    return OK;
+}
+
+static enum err take_seal(struct taking *t, const struct moved_seal *from)
+{
+    struct history_seal seal = {0};
+    struct bytes viewers, path;
+    struct id channel;
+    TRY(find_channel(t, from->channel, &channel));
+    TRY(convert(t, from->viewers, add_viewer, &viewers));
+    TRY(convert(t, from->path, add_level, &path));
+    SEAL_SET(&seal, viewers, viewers);
+    SEAL_SET(&seal, path, path);
+    SEAL_SET(&seal, sealed_ms, new_ms(t, from->sealed_ms));
+    SEAL_SET(&seal, from_ms, new_ms(t, from->from_ms));
+    return space_import_seal(t->ctx, channel, &seal);
+}
+
 /* ---- any of them ---- */
 
 #define IS(member) MOVE_HAS(move_item, item, member)
@@ -484,6 +560,7 @@ enum err move_take(struct taking *t, const struct move_item *item)
            : IS(leaver)   ? take_member(t, &item->leaver, true)
            : IS(ban)      ? take_ban(t, &item->ban)
            : IS(channel)  ? take_channel(t, &item->channel)
+           : IS(seal)     ? take_seal(t, &item->seal)
            : IS(role)     ? take_role(t, &item->role)
                           : ERR_BAD_REQUEST;
 }

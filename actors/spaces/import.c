@@ -124,6 +124,25 @@ enum err space_import_channel(struct command_context *ctx, const struct channel 
     return standing_save(ctx, &who, false);
 }
 
+enum err space_import_seal(struct command_context *ctx, struct id id, const struct history_seal *seal)
+{
+    struct channel channel = {0};
+    struct buf seals = {0};
+    struct bytes item;
+    unsigned count = 0;
+    TRY(record_load(ctx->rows, ctx->arena, TABLE_CHANNEL, id_bytes(&id), channel_fields, &channel));
+    for (struct bytes rest = channel.seals; field_objects_next(&rest, &item);) {
+        count++;
+    }
+    TRY(count < LIMIT_CHANNEL_SEALS ? OK : ERR_BAD_REQUEST);
+    buf_add_bytes(&seals, channel.seals);
+    field_objects_add(&seals, history_seal_fields, seal);
+    CHANNEL_SET(&channel, seals, buf_bytes(&seals));
+    enum err err = packed_row_put(ctx->rows, TABLE_CHANNEL, id_bytes(&id), channel_fields, &channel);
+    buf_free(&seals);
+    return err;
+}
+
 /* ---- people ---- */
 
 static enum err check_roles(struct rows *rows, struct id space, const struct member *member)

@@ -7,13 +7,15 @@
 #ifndef BELFRY_ACTORS_SPACES_IMPORT_H
 #define BELFRY_ACTORS_SPACES_IMPORT_H
 
-#include "actors/spaces/record.h"
+#include "actors/spaces/seal.h"
 
 enum err space_import_begin(struct command_context *ctx, struct space *space) MUST_USE;
 /* That of everybody takes the place of the one that is there. */
 enum err space_import_role(struct command_context *ctx, struct id space, const struct space_role *role) MUST_USE;
 /* Behind the roles that it names, and behind its folder. */
 enum err space_import_channel(struct command_context *ctx, const struct channel *channel) MUST_USE;
+/* Appends a seal to those of a channel. It may name roles that no longer exist. */
+enum err space_import_seal(struct command_context *ctx, struct id id, const struct history_seal *seal) MUST_USE;
 /* Who has left, and the roles that he comes back to (restriction.c). */
 enum err space_import_leaver(struct command_context *ctx, struct id space, const struct member *member) MUST_USE;
 enum err space_import_ban(struct command_context *ctx, struct id space, const struct ban *ban) MUST_USE;

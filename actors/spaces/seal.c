@@ -8,18 +8,10 @@
 const struct field history_seal_fields[] = {
     FIELD_BLOB(1, history_seal, path, 0), FIELD_INT(2, history_seal, sealed_ms, 0, INT64_MAX, 0),
     FIELD_INT(3, history_seal, from_ms, 0, INT64_MAX, 0), FIELD_BLOB(4, history_seal, viewers, 0), FIELDS_END};
-#define SEAL_SET(row, member, value) FIELD_SET(history_seal_fields, row, struct history_seal, member, value)
 
-/* What a member held at an inheritance, and at the earlier ones since the previous entry. */
-struct past_roles {
-    struct fieldset set;
-    int64_t inherited_ms;
-    struct bytes roles, restrictions;
-};
-static const struct field past_roles_fields[] = {FIELD_INT(1, past_roles, inherited_ms, 0, INT64_MAX, 0),
-                                                 FIELD_BLOB(2, past_roles, roles, 0),
-                                                 FIELD_BLOB(3, past_roles, restrictions, 0), FIELDS_END};
-#define PAST_SET(row, member, value) FIELD_SET(past_roles_fields, row, struct past_roles, member, value)
+const struct field past_roles_fields[] = {FIELD_INT(1, past_roles, inherited_ms, 0, INT64_MAX, 0),
+                                          FIELD_BLOB(2, past_roles, roles, 0),
+                                          FIELD_BLOB(3, past_roles, restrictions, 0), FIELDS_END};
 
 /* ---- sealing ---- */
 

@@ -17,6 +17,16 @@ struct history_seal {
     struct bytes path;    /* for standing_reads_from; empty: nobody reads sealed messages */
 };
 extern const struct field history_seal_fields[];
+#define SEAL_SET(row, member, value) FIELD_SET(history_seal_fields, row, struct history_seal, member, value)
+
+/* What a member held at an inheritance, and at the earlier ones since the previous entry. */
+struct past_roles {
+    struct fieldset set;
+    int64_t inherited_ms;
+    struct bytes roles, restrictions;
+};
+extern const struct field past_roles_fields[];
+#define PAST_SET(row, member, value) FIELD_SET(past_roles_fields, row, struct past_roles, member, value)
 
 /* Seals what the member cannot read. Call it before they become the owner. */
 enum err seals_add(struct command_context *ctx, struct id space, struct id heir) MUST_USE;

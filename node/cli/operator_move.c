@@ -23,7 +23,7 @@ enum {
     PART_BYTES = 1 << 20,        /* of a file, in a line and in a request */
     LINE_BYTES = 2 * PART_BYTES, /* no export has a longer one */
     LIST_BYTES = 1 << 30,        /* of the list of users */
-    ITEM_PEOPLE = 64,            /* whom one item may name: a channel in its overrides, a message in its text */
+    ITEM_PEOPLE = 128,           /* whom one item may name: a seal in the overrides of a folder and a channel */
     TRIES = 20                   /* of a request: each may be sent twice */
 };
 

@@ -213,14 +213,59 @@ def test_no_later_grant_opens_hidden_history(node, ada, bob, grant):
     assert (texts(member, private), texts(insider, private)) == (["later"], ["later", "secret"])
 
 
-def test_history_stays_hidden_over_more_inheritances_than_a_channel_records(node):
+def test_history_stays_hidden_over_more_inheritances_than_a_channel_records(node, tmp_path):
     users = [User(node) for _ in range(11)]
-    private = Community(*users).channel("private", private=True)
+    garden = Community(*users)
+    private = garden.channel("private", private=True)
     for owner, heir in zip(users, users[1:]):
         owner.say(private, "secret")
         assert texts(owner, private) == ["secret"]
         bequeath(node, owner)
         assert texts(heir, private) == []
+    assert texts(heir, move(node, garden.id, tmp_path, heir)[1]["private"]) == []
+
+
+def move(node, space, folder, *users):
+    """Imports a copy of the community for the same users. Returns its id, and its channels' ids by name."""
+    before = {item["id"] for item in users[0].items("/spaces")}
+    operate(node, "spaces", "export", space, folder / space)
+    (folder / "people").write_text("".join(f"{user.id} {user.name}\n" for user in users))
+    operate(node, "spaces", "import", folder / space, folder / "people")
+    copy, = {item["id"] for item in users[0].items("/spaces")} - before
+    return copy, {item["name"]: item["id"] for item in users[0].items(f"/spaces/{copy}/channels")}
+
+
+def test_a_moved_community_hides_the_same_history(node, ada, bob, tmp_path):
+    users = bob, insider, guest, demoted, muted, promoted, newcomer = bob, *(User(node) for _ in range(6))
+    garden = Community(ada, *users[:-1])
+    folder = ada.call(201, "POST", garden.path + "/channels", {
+        "name": "folder", "type": "folder", "overrides": [{"role": garden.id, "deny": VIEW}]})["id"]
+    inner = ada.call(201, "POST", garden.path + "/channels", {"name": "inner", "parent": folder})["id"]
+    private = garden.channel("private", private=True)
+    staff, gone = garden.role(insider, demoted, muted, permissions=0), garden.role(muted, permissions=0)
+    for channel in folder, private:
+        for subject in staff, guest.id:
+            ada.call(200, "PUT", f"/channels/{channel}/overrides/{subject}", {"allow": VIEW, "history": True})
+    ada.call(200, "PUT", f"/channels/{private}/overrides/{gone}", {"deny": VIEW})
+    for channel in private, inner:
+        ada.say(channel, "secret")
+    bequeath(node, ada)
+    garden.owner = bob
+    newcomer.call(200, "POST", garden.path + "/join")
+    bob.call(204, "DELETE", f"{garden.path}/roles/{gone}")
+    bob.call(204, "DELETE", f"{garden.path}/members/{demoted.id}/roles/{staff}")
+    for user in promoted, newcomer:
+        bob.call(204, "PUT", f"{garden.path}/members/{user.id}/roles/{staff}")
+    garden.role(demoted, permissions=ADMINISTRATOR)
+    for channel in private, inner:
+        bob.say(channel, "later")
+    space, channels = garden.id, {"private": private, "inner": inner}
+    for moves in range(3):
+        if moves:
+            space, channels = move(node, space, tmp_path, *users)
+        for name, readers in ("private", [insider, guest, demoted]), ("inner", [insider, guest, demoted, muted]):
+            assert [texts(user, channels[name]) for user in users] == [
+                ["later"] + ["secret"] * (user in readers) for user in users], (moves, name)
 
 
 def test_an_administrator_inherits_everything(node, ada, bob):
