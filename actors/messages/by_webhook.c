@@ -150,7 +150,10 @@ static enum err send(struct procedure *p)
     struct by_webhook_state *st = p->state;
     struct message_post post = {0};
     struct bytes text, mentions;
-    (void)mentions_resolve(p, st->channel, st->parts[st->sent], &text, &mentions); /* who is not found is nobody */
+    for (size_t i = 1; st->sent == 0 && i < st->parts_len; i++) { /* a refusal comes before any part is stored */
+        TRY(mentions_resolve_fresh(p, st->channel, st->parts[i], &text, &mentions));
+    }
+    TRY(mentions_resolve_fresh(p, st->channel, st->parts[st->sent], &text, &mentions));
     POST_SET(&post, text, in->dialect == WEBHOOK_NATIVE ? text : markdown_unmute(text, p->arena));
     POST_SET(&post, mentions, mentions);
     POST_SET(&post, webhook, in->id);

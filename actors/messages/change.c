@@ -218,7 +218,11 @@ static enum err patch_again(struct procedure *p)
             return reply_invalid(p->reply, "/text", "too_short", "A message without files needs text");
         }
     }
-    (void)resolve(p); /* who is not found now is nobody */
+    struct message_change_state *st = p->state;
+    struct bytes text, mentions;
+    TRY(mentions_resolve_fresh(p, in->id, in->text, &text, &mentions));
+    CHANGE_SET(&st->change, text, text);
+    CHANGE_SET(&st->change, mentions, mentions);
     return OK;
 }
 

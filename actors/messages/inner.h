@@ -74,6 +74,10 @@ enum err message_log_restart(struct rows *rows) MUST_USE;
  * it depends on this node's rows, which may be old. */
 bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
                       struct bytes *out_mentions);
+/* The same after a read barrier. Errors: ERR_NO_QUORUM, the result depends on a partition that is down; ERR_NOT_FOUND
+ * in its place, if the caller cannot see the channel. */
+enum err mentions_resolve_fresh(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
+                                struct bytes *out_mentions) MUST_USE;
 /* False: the text has no at sign, and so names nobody. */
 bool mentions_possible(struct bytes text);
 

@@ -1,5 +1,9 @@
 /* Names in texts. A text holds <@id> for @username, so that whoever takes a name that was given up gets none of the old
- * mentions. */
+ * mentions.
+ *
+ * Each at sign tries several names, so in a sharded cluster most texts meet a partition that is down. Members are then
+ * found in the channel's own partition, and they go before strangers anyway. Where the result still depends on the
+ * partition that is down, the text is refused: a mention never turns into plain text by an outage. */
 #include "actors/auth/auth.h"
 #include "actors/hint.h"
 #include "actors/messages/inner.h"
@@ -27,27 +31,65 @@ struct scan {
     struct id found[LIMIT_MENTIONS];
     unsigned found_len, tries, names;
     bool missed;
+    unsigned down;   /* the partition of the last lookup that gave ERR_NO_QUORUM */
+    unsigned needed; /* such a partition on which the result depends; 0: none */
 };
 
 /* ---- who is meant ---- */
 
-/* Whom the writer blocks he cannot name (ERR_FORBIDDEN): nobody is to be called by somebody whom he cannot answer. */
-static enum err find_account(struct procedure *p, struct id id, struct mention *out)
+/* The channel's community, or the conversation. */
+static enum err find_space(const struct scan *scan, struct rows **out_rows, struct id *out)
 {
+    *out_rows = procedure_rows(scan->p, id_partition(scan->channel));
+    TRY(space_of_channel(*out_rows, scan->channel, out));
+    if (id_is_none(*out)) {
+        *out = scan->channel;
+    }
+    return OK;
+}
+
+static bool is_member(const struct scan *scan, struct id account)
+{
+    struct rows *rows;
+    struct id space;
+    return find_space(scan, &rows, &space) == OK && space_find_member(rows, space, account) == OK;
+}
+
+static bool find_member_name(const struct scan *scan, struct id account, struct bytes *out)
+{
+    struct rows *rows;
+    struct id space;
+    return find_space(scan, &rows, &space) == OK && space_member_name(rows, space, account, out) == OK;
+}
+
+static bool find_member_id(const struct scan *scan, struct bytes name, struct id *out)
+{
+    struct rows *rows;
+    struct id space;
+    return find_space(scan, &rows, &space) == OK && space_find_username(rows, space, name, out) == OK;
+}
+
+/* Whom the writer blocks he cannot name (ERR_FORBIDDEN): nobody is to be called by somebody whom he cannot answer. */
+static enum err find_account(struct scan *scan, struct id id, struct mention *out)
+{
+    struct procedure *p = scan->p;
     struct account account;
     bool blocked;
     TRY(id_is_placed(id, p->partitions) ? OK : ERR_NOT_FOUND);
-    struct rows *rows = procedure_rows(p, id_partition(id));
-    HINT(rows, PROBE_SCRIPT, .account = id, .number = SCRIPT_MENTION);
     TRY(contact_blocks(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, id, &blocked));
-    TRY(account_find(rows, id, &account));
+    if (!procedure_is_down(p, id_partition(id))) {
+        struct rows *rows = procedure_rows(p, id_partition(id));
+        HINT(rows, PROBE_SCRIPT, .account = id, .number = SCRIPT_MENTION);
+        TRY(account_find(rows, id, &account));
+    } else if (!find_member_name(scan, id, &account.username)) {
+        scan->down = id_partition(id);
+        return ERR_NO_QUORUM;
+    }
     FIELD_SET(mention_fields, out, struct mention, id, id);
     FIELD_SET(mention_fields, out, struct mention, username, account.username);
     return blocked ? ERR_FORBIDDEN : OK;
 }
 
-/* A name that cannot be looked up stays plain text. Otherwise a partition that is down would stop most messages with an
- * at sign, since each tries several names. */
 static enum err find_name(struct scan *scan, struct bytes name, struct mention *out)
 {
     struct procedure *p = scan->p;
@@ -57,8 +99,13 @@ static enum err find_name(struct scan *scan, struct bytes name, struct mention *
         return ERR_NOT_FOUND;
     }
     unsigned partition = partition_of_name(key, p->partitions);
-    TRY(procedure_is_down(p, partition) ? ERR_NOT_FOUND : name_find(procedure_rows(p, partition), key, &id));
-    return procedure_is_down(p, id_partition(id)) ? ERR_NOT_FOUND : find_account(p, id, out);
+    if (!procedure_is_down(p, partition)) {
+        TRY(name_find(procedure_rows(p, partition), key, &id));
+    } else if (!find_member_id(scan, name, &id)) {
+        scan->down = partition;
+        return ERR_NO_QUORUM;
+    }
+    return find_account(scan, id, out);
 }
 
 /* Writes <@id> in place of what stands before end, and notes who it is. False: the text names too many, or would be
@@ -177,20 +224,15 @@ static bool take_id(struct scan *scan)
     if (role != NULL) {
         return take_role(scan, role, end + 1);
     }
-    if (find_account(scan->p, id, &mention) != OK || !add(scan, &mention, end + 1)) {
+    enum err err = find_account(scan, id, &mention);
+    if (err == ERR_NO_QUORUM) {
+        scan->needed = scan->down;
+    }
+    if (err != OK || !add(scan, &mention, end + 1)) {
         return false;
     }
     scan->at = end + 1;
     return true;
-}
-
-/* Of the channel's community, or of the conversation. */
-static bool is_member(const struct scan *scan, struct id account)
-{
-    struct rows *rows = procedure_rows(scan->p, id_partition(scan->channel));
-    struct id space;
-    return space_of_channel(rows, scan->channel, &space) == OK &&
-           space_find_member(rows, id_is_none(space) ? scan->channel : space, account) == OK;
 }
 
 struct candidate {
@@ -200,8 +242,9 @@ struct candidate {
 };
 
 /* The longest username that begins at `from` and does not end before `least`. A member goes before a stranger with a
- * longer name, or anybody could take the mentions of `bob` by signing up as `bob can`. */
-static bool find_user(struct scan *scan, size_t from, size_t least, struct candidate *out)
+ * longer name, or anybody could take the mentions of `bob` by signing up as `bob can`.
+ * *out_down: a partition that is down, and may have a stranger with a longer name than the one found. */
+static bool find_user(struct scan *scan, size_t from, size_t least, struct candidate *out, unsigned *out_down)
 {
     size_t ends[NAME_ENDS];
     size_t count = mention_ends(scan->text, from, ends, scan->names < NAMES_IN_FULL ? NAME_ENDS : NAME_ENDS_LATER);
@@ -210,6 +253,9 @@ static bool find_user(struct scan *scan, size_t from, size_t least, struct candi
     for (; count > 0 && ends[count - 1] >= least; count--) {
         struct candidate next = {.end = ends[count - 1]};
         enum err err = find_name(scan, bytes_of(scan->text.ptr + from, next.end - from), &next.mention);
+        if (err == ERR_NO_QUORUM && !found) {
+            *out_down = scan->down;
+        }
         if (err != OK && err != ERR_FORBIDDEN) {
             continue;
         }
@@ -237,7 +283,11 @@ static bool take_name(struct scan *scan)
         return false;
     }
     const struct named_role *role = find_role(scan, from, &role_end);
-    bool found = find_user(scan, from, role_end, &user);
+    unsigned down = 0;
+    bool found = find_user(scan, from, role_end, &user, &down);
+    if (down != 0 && role == NULL && !(found && is_member(scan, user.mention.id))) {
+        scan->needed = down;
+    }
     if (role != NULL && (!found || (scan->may && !is_member(scan, user.mention.id)))) { /* before a stranger, too */
         return take_role(scan, role, role_end);
     }
@@ -266,14 +316,14 @@ bool mentions_possible(struct bytes text)
            (memchr(text.ptr, '@', text.len) != NULL || memmem(text.ptr, text.len, "＠", strlen("＠")) != NULL);
 }
 
-bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
-                      struct bytes *out_mentions)
+static struct scan resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
+                           struct bytes *out_mentions)
 {
     struct scan scan = {.p = p, .channel = channel, .text = text};
     *out_text = text;
     *out_mentions = BYTES_NONE;
     if (!mentions_possible(text)) {
-        return true;
+        return scan;
     }
     load_roles(&scan, channel);
     while (scan.at < text.len) {
@@ -283,7 +333,32 @@ bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text,
     *out_mentions = arena_copy(p->arena, buf_bytes(&scan.mentions));
     buf_free(&scan.out);
     buf_free(&scan.mentions);
-    return !scan.missed;
+    return scan;
+}
+
+bool mentions_resolve(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
+                      struct bytes *out_mentions)
+{
+    struct scan scan = resolve(p, channel, text, out_text, out_mentions);
+    return !scan.missed && scan.needed == 0;
+}
+
+enum err mentions_resolve_fresh(struct procedure *p, struct id channel, struct bytes text, struct bytes *out_text,
+                                struct bytes *out_mentions)
+{
+    struct channel_access access;
+    unsigned needed = resolve(p, channel, text, out_text, out_mentions).needed;
+    if (needed == 0) {
+        return OK;
+    }
+    /* An outsider gets 404 as for any text: a 503 would tell them who is no member. */
+    TRY(id_is_none(p->caller.account)
+            ? OK
+            : channel_access(procedure_rows(p, id_partition(channel)), channel, &p->caller, &access));
+    return reply_limit(p->reply, p->arena, ERR_NO_QUORUM,
+                       "A name in the text needs partition %u, which has no leader: retry when its nodes are back, "
+                       "or write \\@ where you mention nobody",
+                       needed);
 }
 
 /* ---- and back ---- */

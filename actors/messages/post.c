@@ -365,12 +365,10 @@ static enum err look_up_answered(struct procedure *p)
 
 /* What the command needs to know: who writes, and whom he names and answers. ERR_NOT_FOUND: somebody is not in this
  * node's rows. */
-static enum err look_up(struct procedure *p)
+static enum err look_up(struct procedure *p, struct bytes text, struct bytes mentions)
 {
     struct send_state *st = p->state;
-    struct bytes text, mentions;
     struct account account;
-    bool all = mentions_resolve(p, channel_of(p), st->text, &text, &mentions);
     POST_SET(&st->post, text, text);
     POST_SET(&st->post, mentions, mentions);
     TRY(account_find(procedure_rows(p, id_partition(p->caller.account)), p->caller.account, &account));
@@ -378,8 +376,7 @@ static enum err look_up(struct procedure *p)
     if (account.bot) {
         POST_SET(&st->post, automatic, true);
     }
-    TRY(look_up_answered(p));
-    return all ? OK : ERR_NOT_FOUND;
+    return look_up_answered(p);
 }
 
 static enum err refuse_files(struct procedure *p)
@@ -509,8 +506,10 @@ static enum err send_outgoing(struct procedure *p)
 static enum err send_look_up(struct procedure *p)
 {
     const struct send_state *st = p->state;
+    struct bytes text, mentions;
     message_take_program(p);
-    if (look_up(p) == OK) { /* names never change, so any snapshot will do */
+    bool all = mentions_resolve(p, channel_of(p), st->text, &text, &mentions);
+    if (look_up(p, text, mentions) == OK && all) { /* names never change, so any snapshot will do */
         procedure_goto(p, SEND_INCOMING);
     } else if (!st->fresh) {
         procedure_read(p, PROCEDURE_ALL_PARTITIONS);
@@ -521,7 +520,9 @@ static enum err send_look_up(struct procedure *p)
 static enum err send_again(struct procedure *p)
 {
     const struct send_state *st = p->state;
-    enum err err = look_up(p);
+    struct bytes text, mentions;
+    TRY(mentions_resolve_fresh(p, channel_of(p), st->text, &text, &mentions));
+    enum err err = look_up(p, text, mentions);
     TRY(err == ERR_NOT_FOUND ? OK : err); /* a name that is not found now is nobody's */
     return st->post.author.len > 0 ? OK : ERR_UNAUTHORIZED;
 }

@@ -242,14 +242,20 @@ enum err message_says_take(struct command_context *ctx, struct id channel, struc
 
 /* ---- programs of those who are named see the message after it was written ---- */
 
+/* If the owner's partition is down, it finds that out for itself when the call arrives. */
+static bool may_have_script(struct procedure *p, struct id owner)
+{
+    unsigned partition = id_partition(owner);
+    return procedure_is_down(p, partition) || script_is_on(procedure_rows(p, partition), owner, SCRIPT_MENTION) == OK;
+}
+
 void message_find_called(struct procedure *p, struct message_post *post)
 {
     struct bytes rest = post->mentions, item;
     struct buf called = {0};
     while (field_objects_next(&rest, &item)) {
         struct mention mention = {0};
-        if (field_unpack(mention_fields, item, &mention) == OK && !mention.role &&
-            script_is_on(procedure_rows(p, id_partition(mention.id)), mention.id, SCRIPT_MENTION) == OK) {
+        if (field_unpack(mention_fields, item, &mention) == OK && !mention.role && may_have_script(p, mention.id)) {
             buf_add_bytes(&called, id_bytes(&mention.id));
         }
     }

@@ -69,6 +69,19 @@ struct bytes member_name_prefix(struct arena *arena, struct id space, char type,
     return arena_copy(arena, bytes_of(key.b, key.len));
 }
 
+enum err space_find_username(struct rows *rows, struct id space, struct bytes username, struct id *out)
+{
+    struct name_key key = key_begin(space, 'u', username);
+    struct bytes account, value;
+    TRY(key.len < NAME_PREFIX + NAME_FOLDED_MAX ? OK : ERR_NOT_FOUND); /* a key that is cut fits several names */
+    key_add(&key, "", 1);
+    struct walk walk = walk_of(rows, TABLE_SPACE_NAME, bytes_of(key.b, key.len));
+    TRY(walk_next(&walk, &account, &value));
+    TRY(account.len == sizeof out->b ? OK : ERR_CORRUPT);
+    memcpy(out->b, account.ptr, sizeof out->b);
+    return OK;
+}
+
 static enum err index_names(struct rows *rows, struct id space, const struct member *member, member_row on)
 {
     struct name_key username = key_of(space, 'u', member->username, member->id);

@@ -98,6 +98,8 @@ enum err space_find_member(struct rows *rows, struct id space, struct id account
 
 /* The member's current username; it borrows from the row. Errors: ERR_NOT_FOUND. */
 enum err space_member_name(struct rows *rows, struct id space, struct id account, struct bytes *out) MUST_USE;
+/* The member with this username, in any case. Errors: ERR_NOT_FOUND. */
+enum err space_find_username(struct rows *rows, struct id space, struct bytes username, struct id *out) MUST_USE;
 struct named_member {
     struct id account;
     struct bytes username; /* borrows from the row */

@@ -97,7 +97,7 @@ def test_a_thread_can_wait_for_another_in_pthread_once(tmp_path):
                                   "catch-up-on-a-flapping-detour", "dead-set-idle-group",
                                   "power-cut-with-old-overlays", "one-slow-disk-delays-nobody",
                                   "slow-majority-delays-all", "power-cut-with-slow-disks",
-                                  "snapshots-wait-for-the-disk", "learner-outlasts-an-outage"])
+                                  "snapshots-wait-for-the-disk", "learner-outlasts-an-outage", "dead-set-mentions"])
 def test_a_main_scenario_passes(simulate, name):
     assert simulate(f"--seed {os.environ['SEED']} --scenario {name}").returncode == 0
 

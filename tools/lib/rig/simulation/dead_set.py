@@ -34,6 +34,10 @@ def partition_of_id(text: str) -> int:
     return int(text[15:18], 16)
 
 
+def mentioned(message: Any) -> list[str]:
+    return [mention["id"] for mention in message.get("mentions", [])]
+
+
 def check(condition: bool, failure: str) -> None:
     if not condition:
         raise Unavailable(failure)
@@ -275,7 +279,7 @@ def dead_set_chat(stage: Stage) -> None:
                                {"login": body["username"], "password": body["password"]})
             text = f"@{bob.name} do you know where @{away.name} and all the others are"
             message = outage.request(node, ada, 201, "POST", channel + "/messages", {"text": text})
-            check([mention["id"] for mention in message["mentions"]] == [bob.id], f"wrong mentions: {message}")
+            check(mentioned(message) == [bob.id, away.id], f"wrong mentions: {message}")
             outage.request(node, ada, 200, "PATCH", f"{channel}/messages/{message['id']}", {"text": text + "?"})
             check(outage.request(node, ada, 200, "POST", "/direct", party)["id"] == group, "a second conversation")
             outage.request(node, eve, 201, "POST", "/reminders", {"title": "call"})
@@ -285,3 +289,48 @@ def dead_set_chat(stage: Stage) -> None:
                 outage.request(node, ada, 200, "GET", path)
             for path in ("/spaces", "/topics", "/reminders?scope=assigned"):
                 outage.request(node, ada, 503, "GET", path)
+
+
+@scenario(SHAPE)
+def dead_set_mentions(stage: Stage) -> None:
+    """a set is down; members there are mentioned and notified, and a text that may name a stranger there is refused"""
+    outage = Outage(stage)
+    api, first = stage.traffic.api, outage.nodes[0]
+    ada, outsider = outage.user(outage.live), outage.user(outage.live)
+    away, stranger = outage.user(outage.dead), outage.user(outage.dead)
+    names = (name for name in outage.names if partition_of_name("u" + name) in outage.dead)
+    nameless, unused = api.sign_up(next(names)), next(names)
+    space = "/spaces/" + outage.community(ada, outage.live)
+    channel = "/channels/" + api.require(ada, "POST", space + "/channels", {"name": "talk"})["id"]
+    messages = channel + "/messages"
+    hook = api.require(ada, "POST", channel + "/webhooks", {"name": "hook"})["address"].partition("/v1")[2]
+    for user in (away, nameless):
+        api.require(user, "POST", space + "/join")
+    api.require(away, "PUT", "/users/me/scripts/mention", {"source": "log(1)"})
+    sent = []
+    with outage.during():
+        for node in outage.nodes:
+            text = {"text": f"@{away.name} and @{nameless.name.upper()} please come"}
+            sent += [outage.request(node, ada, 201, "POST", messages, text),
+                     outage.request(node, None, 201, "POST", hook, text)]
+            edit = f"{messages}/{sent[-2]['id']}"
+            edited = outage.request(node, ada, 200, "PATCH", edit, {"text": sent[-2]["text"] + "!"})
+            for message in (*sent, edited):
+                check(mentioned(message) == [away.id, nameless.id], f"wrong mentions: {message}")
+            for name in (f"@{stranger.name}", f"<@{stranger.id}>", f"@{unused}"):
+                for author, method, path in ((ada, "POST", messages), (ada, "PATCH", edit), (outsider, "POST", hook),
+                                             (ada, "POST", "/users/me/posts")):
+                    problem = outage.request(node, author, 503, method, path, {"text": name})
+                    check("A name in the text" in problem["detail"], f"the error does not name the cause: {problem}")
+            for name in (away.name, stranger.name):
+                outage.request(node, outsider, 404, "POST", messages, {"text": "@" + name})
+        outage.request(first, None, 503, "POST", hook + "/slack", {"text": "word " * 5000 + f"<@{stranger.id}>"})
+        check(len(outage.request(first, ada, 200, "GET", messages)["items"]) == len(sent), "a refused text is stored")
+        for plain in ("@everyone please come", f"\\@{unused}"):
+            outage.request(first, ada, 201, "POST", messages, {"text": plain})
+    time.sleep(DETECTION_S)
+    for user in (away, nameless):
+        inbox = str(api.require(user, "GET", "/inbox"))
+        check(all(message["id"] in inbox for message in sent), f"the inbox of {user.name} lacks a mention")
+    runs = api.require(away, "GET", "/users/me/script-runs")["items"]
+    check(len(runs) == len(sent), f"the script ran {len(runs)} times for {len(sent)} mentions")
