@@ -7,6 +7,7 @@
 #ifndef BELFRY_ACTORS_FILES_H
 #define BELFRY_ACTORS_FILES_H
 
+#include "actors/files/gps.h"
 #include "actors/kind.h"
 
 extern const struct kind files_kind;
@@ -46,6 +47,7 @@ struct file {
     /* Only while more is to come: how many of the client's bytes are here, and where in a picture they end (jpeg.h).
      * The size is what the client has announced. */
     int64_t received, place;
+    struct gps_pending gps;
     int picture;            /* enum picture: it stands for `channel`, and `message` has the same id */
     struct id space;        /* the community against whose quota it counts; none: there is none */
     struct bytes thumbnail; /* a JPEG; empty: there is none */

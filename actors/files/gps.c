@@ -1,6 +1,7 @@
 /* Finds the signatures of GPS metadata in a part of a file, and overwrites the positions. */
 #include "actors/files/gps.h"
 
+#include <sys/param.h>
 #include <zlib.h>
 
 #include "node/base/endian.h"
@@ -11,10 +12,18 @@ enum { EVIDENCE = 4, BEFORE = -1, BEHIND = -2 };
 
 struct scan {
     uint8_t *ptr;
-    int64_t len, offset;
-    bool is_cut;          /* the present candidate goes on behind the part */
-    int64_t entries_read; /* of Exif directories */
+    int64_t len, offset, file_size;
+    bool is_cut;             /* the present candidate goes on behind the part */
+    struct gps_pending work; /* how to resume that candidate. Its offsets count from the part */
+    bool is_missed;          /* a position is out of reach */
+    int64_t entries_read;    /* of Exif directories */
 };
+
+const struct field gps_pending_fields[] = {
+    FIELD_INT(1, gps_pending, work, GPS_NOTHING, GPS_CHUNK, 0), FIELD_INT(2, gps_pending, at, 0, INT64_MAX, 0),
+    FIELD_INT(3, gps_pending, base, INT64_MIN, INT64_MAX, 0),   FIELD_BOOL(4, gps_pending, is_little, 0),
+    FIELD_INT(5, gps_pending, checksum, 0, UINT32_MAX, 0),      FIELDS_END};
+#define PENDING_SET(ptr, member, value) FIELD_SET(gps_pending_fields, ptr, struct gps_pending, member, value)
 
 /* A byte, BEFORE or BEHIND. */
 static int peek(struct scan *scan, int64_t at)
@@ -42,6 +51,15 @@ static void fill(struct scan *scan, int64_t from, int64_t to, uint8_t byte)
     to = to > scan->len ? scan->len : to;
     if (from < to) {
         memset(scan->ptr + from, byte, (size_t)(to - from));
+    }
+}
+
+/* A value may lie anywhere. One beyond the file is corrupt, and tells nothing. */
+static void erase_range(struct scan *scan, int64_t from, int64_t len)
+{
+    if (scan->offset + from < scan->file_size) {
+        scan->is_missed = scan->is_missed || from < 0;
+        fill(scan, from, from + len, 0);
     }
 }
 
@@ -75,6 +93,11 @@ static int64_t read_tiff(const struct tiff *tiff, int64_t at, int len)
     return number(tiff->scan, at, len, tiff->is_little);
 }
 
+static void begin_directory(const struct tiff *tiff, enum gps_work work, int64_t at)
+{
+    tiff->scan->work = (struct gps_pending){.work = work, .at = at, .base = tiff->base, .is_little = tiff->is_little};
+}
+
 static void erase_value(const struct tiff *tiff, int64_t entry)
 {
     static const uint8_t type_bytes[] = {0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8};
@@ -82,13 +105,19 @@ static void erase_value(const struct tiff *tiff, int64_t entry)
     int64_t offset = read_tiff(tiff, entry + 8, 4);
     int64_t len = type >= 0 && type < (int64_t)sizeof type_bytes ? type_bytes[type] * read_tiff(tiff, entry + 4, 4) : 0;
     if (len > 4 && len <= VALUE_BYTES_MAX && offset > 0) { /* a shorter one is in the entry */
-        fill(tiff->scan, tiff->base + offset, tiff->base + offset + len, 0);
+        erase_range(tiff->scan, tiff->base + offset, len);
     }
 }
 
 /* Leaves an empty directory. */
 static void erase_directory(const struct tiff *tiff, int64_t at)
 {
+    struct scan *scan = tiff->scan;
+    if (at < 0) { /* in an earlier part. There, erase_coordinates has found that of a TIFF file's own header */
+        scan->is_missed = scan->is_missed || scan->offset + tiff->base != 0;
+        return;
+    }
+    begin_directory(tiff, GPS_DIRECTORY, at);
     int64_t entries = read_tiff(tiff, at, 2), end = at + 2 + entries * ENTRY_BYTES;
     bool is_gps = entries <= GPS_ENTRIES_MAX;
     for (int64_t entry = at + 2; is_gps && entry < end; entry += ENTRY_BYTES) {
@@ -98,7 +127,7 @@ static void erase_directory(const struct tiff *tiff, int64_t at)
         erase_value(tiff, entry);
     }
     if (is_gps) {
-        fill(tiff->scan, at, end, 0);
+        fill(scan, at, end, 0);
     }
 }
 
@@ -110,6 +139,34 @@ static bool may_read_entry(struct scan *scan)
     return scan->entries_read++ < SPARE + scan->len / ENTRY_BYTES;
 }
 
+static bool is_latitude(const struct tiff *tiff, int64_t entry)
+{
+    enum { TAG_LATITUDE = 2, TYPE_RATIONAL = 5 };
+    return read_tiff(tiff, entry, 2) == TAG_LATITUDE && read_tiff(tiff, entry + 2, 2) == TYPE_RATIONAL &&
+           read_tiff(tiff, entry + 4, 4) == 3;
+}
+
+static void search_first_directory(const struct tiff *tiff, int64_t at)
+{
+    begin_directory(tiff, GPS_FIRST_DIRECTORY, at);
+    int64_t entries = read_tiff(tiff, at, 2);
+    for (int64_t i = 0; i < entries && entries <= ENTRIES_MAX && may_read_entry(tiff->scan); i++) {
+        int64_t entry = at + 2 + i * ENTRY_BYTES;
+        int64_t offset = read_tiff(tiff, entry + 8, 4);
+        if (offset == BEHIND) {
+            return;
+        }
+        if (read_tiff(tiff, entry, 2) == TAG_GPS_DIRECTORY && read_tiff(tiff, entry + 4, 4) == 1 && offset > 0) {
+            erase_directory(tiff, tiff->base + offset);
+            return;
+        }
+        if (is_latitude(tiff, entry)) { /* Canon's CR3 gives the GPS directory a header of its own */
+            erase_directory(tiff, at);
+            return;
+        }
+    }
+}
+
 static void erase_exif(struct scan *scan, int64_t at)
 {
     struct tiff tiff = {scan, at, HAS(scan, at, "II*\0")};
@@ -117,20 +174,8 @@ static void erase_exif(struct scan *scan, int64_t at)
         return;
     }
     int64_t first = read_tiff(&tiff, at + 4, 4);
-    if (first <= 0 || (first > GPS_REPEAT_BYTES && at + first >= scan->len)) {
-        return; /* no header, or one that a repeat would not help */
-    }
-    int64_t entries = read_tiff(&tiff, at + first, 2);
-    for (int64_t i = 0; i < entries && entries <= ENTRIES_MAX && may_read_entry(scan); i++) {
-        int64_t entry = at + first + 2 + i * ENTRY_BYTES;
-        int64_t offset = read_tiff(&tiff, entry + 8, 4);
-        if (offset == BEHIND) {
-            return;
-        }
-        if (read_tiff(&tiff, entry, 2) == TAG_GPS_DIRECTORY && read_tiff(&tiff, entry + 4, 4) == 1 && offset > 0) {
-            erase_directory(&tiff, at + offset);
-            return;
-        }
+    if (first > 0 && at + first >= 0 && scan->offset + at + first < scan->file_size) {
+        search_first_directory(&tiff, at + first);
     }
 }
 
@@ -139,8 +184,12 @@ static void erase_coordinate_values(struct scan *scan, int64_t at, int64_t entry
     for (int64_t i = 0; i <= 2; i += 2) {
         int64_t offset = number(scan, at + i * entry_bytes + value, 4, is_little);
         if (offset > 0) {
-            fill(scan, offset - scan->offset, offset - scan->offset + COORDINATE_BYTES, 0);
+            erase_range(scan, offset - scan->offset, COORDINATE_BYTES);
         }
+    }
+    bool is_last = scan->offset + scan->len == scan->file_size;
+    if (scan->is_cut && !is_last && (at <= 0 || scan->len - at > GPS_REPEAT_BYTES)) {
+        scan->is_missed = true; /* too far ahead for a repeat */
     }
 }
 
@@ -274,15 +323,24 @@ static void erase_loci(struct scan *scan, int64_t at)
     }
 }
 
+static void erase_box_rest(struct scan *scan, int64_t from, int64_t end)
+{
+    scan->work = (struct gps_pending){.work = GPS_BOX, .at = end};
+    fill(scan, from, end, 0);
+}
+
 /* JPEG XL compresses Exif and XMP with Brotli, so their boxes become free space. A box begins with its size. */
 static void erase_compressed_box(struct scan *scan, int64_t at)
 {
     enum { TYPE = 4, TYPES_BYTES = 8 };
-    if (at < 0 || scan->len - at < TYPE + TYPES_BYTES ||
-        (!HAS(scan, at + TYPE, "brobExif") && !HAS(scan, at + TYPE, "brobxml "))) {
+    if (at + TYPE >= scan->len || (!HAS(scan, at + TYPE, "brobExif") && !HAS(scan, at + TYPE, "brobxml "))) {
         return;
     }
-    fill(scan, at + TYPE + TYPES_BYTES, at + number(scan, at, 4, false), 0);
+    if (at < 0) {
+        scan->is_missed = true; /* its size is in the earlier part */
+        return;
+    }
+    erase_box_rest(scan, at + TYPE + TYPES_BYTES, at + number(scan, at, 4, false));
     memcpy(scan->ptr + at + TYPE, "free\0\0\0", TYPES_BYTES);
 }
 
@@ -306,13 +364,31 @@ static bool names_position(struct scan *scan, int64_t at)
     return false;
 }
 
-static uint32_t checksum(const struct scan *scan, int64_t from, int64_t to, const char *type)
+static uint32_t checksum_of_type(const char *type)
 {
-    return (uint32_t)crc32(crc32(0, (const uint8_t *)type, 4), scan->ptr + from, (unsigned)(to - from));
+    return (uint32_t)crc32(0, (const uint8_t *)type, 4);
+}
+
+/* Continues a checksum with those of these bytes that are in the part. */
+static uint32_t add_to_checksum(const struct scan *scan, uint32_t checksum, int64_t from, int64_t to)
+{
+    to = MIN(to, scan->len);
+    return from < to ? (uint32_t)crc32(checksum, scan->ptr + from, (unsigned)(to - from)) : checksum;
+}
+
+/* `checksum` is that of the chunk before `from`. */
+static void erase_chunk_rest(struct scan *scan, int64_t from, int64_t end, uint32_t checksum)
+{
+    fill(scan, from, end, 0);
+    checksum = add_to_checksum(scan, checksum, from, end);
+    scan->work = (struct gps_pending){.work = GPS_CHUNK, .at = end, .checksum = checksum};
+    for (int i = 0; i < 4; i++) {
+        fill(scan, end + i, end + i + 1, (uint8_t)(checksum >> (24 - 8 * i)));
+    }
 }
 
 /* A chunk is its length, type, data and checksum. Text may be compressed, so a chunk with XMP, a copy of Exif or a
- * position becomes an empty private one. Returns where to search on. */
+ * position becomes an empty private one. So does Exif that is not whole in this part. Returns where to search on. */
 static int64_t erase_chunk(struct scan *scan, int64_t at)
 {
     static const char *const types[] = {"eXIf", "iTXt", "tEXt", "zTXt"};
@@ -322,28 +398,27 @@ static int64_t erase_chunk(struct scan *scan, int64_t at)
         type = has(scan, at + 4, types[i], 4) ? types[i] : NULL;
     }
     if (type == NULL || end < data) {
-        scan->is_cut = scan->is_cut && HAS(scan, at, "\0\0") && (at + 4 >= scan->len || is_letter(peek(scan, at + 4)));
+        scan->is_cut = scan->is_cut && (at + 4 < scan->len || HAS(scan, at, "\0\0"));
         return at + 1;
     }
     bool is_exif = type == types[0];
-    bool is_metadata = is_exif || HAS(scan, data, "XML:com.adobe.xmp") || HAS(scan, data, "Raw profile type") ||
-                       names_position(scan, data);
-    if (!is_metadata || peek(scan, end + 3) < 0) {
+    bool is_metadata = is_exif ? HAS(scan, data, "II") || HAS(scan, data, "MM") || HAS(scan, data, "Exif")
+                               : HAS(scan, data, "XML:com.adobe.xmp") || HAS(scan, data, "Raw profile type") ||
+                                     names_position(scan, data);
+    if (!is_metadata) {
         return at + 1;
     }
-    struct scan chunk = {.ptr = scan->ptr + data, .len = end - data};
-    if (is_exif) {
+    if (at < 0 && number(scan, end, 4, false) != add_to_checksum(scan, checksum_of_type(type), data, end)) {
+        scan->is_missed = true; /* the earlier part has more of its length than zeros */
+    } else if (is_exif && end + 4 <= scan->len) {
+        struct scan chunk = {.ptr = scan->ptr + data, .len = end - data, .file_size = end - data};
         erase_exif(&chunk, HAS(&chunk, 0, "Exif\0\0") ? 6 : 0);
+        put_be(scan->ptr + end, 4, add_to_checksum(scan, checksum_of_type(type), data, end));
     } else {
-        type = "blNk";
-        memcpy(scan->ptr + at + 4, type, 4);
-        fill(&chunk, 0, chunk.len, 0);
+        memcpy(scan->ptr + at + 4, "blNk", 4);
+        erase_chunk_rest(scan, data, end, checksum_of_type("blNk"));
     }
-    if (!is_exif || HAS(&chunk, 0, "II") || HAS(&chunk, 0, "MM") || HAS(&chunk, 0, "Exif")) {
-        put_be(scan->ptr + end, 4, checksum(scan, data, end, type));
-        return end;
-    }
-    return at + 1;
+    return end;
 }
 
 /* ---- the search ---- */
@@ -362,6 +437,9 @@ static const struct {
                   SIGNATURE(GPS_TIFF, 0, "II+\0"),
                   SIGNATURE(GPS_TIFF, 0, "MM\0+"),
                   SIGNATURE(GPS_TIFF, 0, "8BPS\0"),
+                  SIGNATURE(GPS_TIFF, 0, "IIU\0"),
+                  SIGNATURE(GPS_TIFF, 0, "IIRO\x08\0"),
+                  SIGNATURE(GPS_TIFF, 0, "FUJIFILMCCD"),
                   SIGNATURE(GPS_MEDIA, 4, "ftyp"),
                   SIGNATURE(GPS_MEDIA, 4, "JXL \r\n\x87\n"),
                   SIGNATURE(GPS_MEDIA, 4, "jP  \r\n\x87\n"),
@@ -403,7 +481,7 @@ static void erase_in_media(struct scan *scan, int64_t at, bool is_tiff)
     if (is_unknown || first == 't' || first == 'g') {
         erase_xmp_coordinate(scan, at);
     }
-    if (!is_tiff && first == 0) {
+    if (!is_tiff && (is_unknown || first == 0)) {
         erase_compressed_box(scan, at);
     }
     if (is_tiff && (is_unknown || first == 0 || first == 2)) {
@@ -417,25 +495,83 @@ static void erase_in_media(struct scan *scan, int64_t at, bool is_tiff)
     }
 }
 
-size_t gps_erase(enum gps_format format, struct gps_part part)
+/* ---- from part to part ---- */
+
+/* Returns where to search on. */
+static int64_t resume(struct scan *scan, const struct gps_pending *pending)
+{
+    struct tiff tiff = {scan, pending->base - scan->offset, pending->is_little};
+    int64_t at = pending->at - scan->offset;
+    switch ((enum gps_work)pending->work) {
+    case GPS_FIRST_DIRECTORY: search_first_directory(&tiff, at); break;
+    case GPS_DIRECTORY: erase_directory(&tiff, at); break;
+    case GPS_BOX: erase_box_rest(scan, 0, at); break;
+    case GPS_CHUNK: erase_chunk_rest(scan, 0, at, (uint32_t)pending->checksum); break;
+    case GPS_NOTHING: break;
+    }
+    if (pending->work >= GPS_BOX) {
+        return MAX(at, 0);
+    }
+    return scan->offset > 0 ? -EVIDENCE : 0;
+}
+
+/* Leaves the candidate that is cut to the next part. If its directory begins in this one, *done ends before that. */
+static void postpone(struct scan *scan, struct gps_pending *pending, int64_t *done)
+{
+    const struct gps_pending *work = &scan->work;
+    if (work->work == GPS_NOTHING || (work->work < GPS_BOX && scan->offset + work->at >= scan->file_size)) {
+        return;
+    }
+    if (pending->work > GPS_FIRST_DIRECTORY) { /* there is room for one */
+        scan->is_missed = scan->is_missed || work->work > GPS_FIRST_DIRECTORY;
+        return;
+    }
+    if (work->work < GPS_BOX && work->at < *done) {
+        scan->is_missed = scan->is_missed || scan->len - work->at > GPS_REPEAT_BYTES;
+        *done = work->at;
+    }
+    PENDING_SET(pending, work, work->work);
+    PENDING_SET(pending, at, scan->offset + work->at);
+    PENDING_SET(pending, base, scan->offset + work->base);
+    PENDING_SET(pending, is_little, work->is_little);
+    PENDING_SET(pending, checksum, work->checksum);
+}
+
+size_t gps_erase(enum gps_format format, struct gps_part part, struct gps_pending *pending)
 {
     static const bool begins[256] = {['I'] = true, ['M'] = true, [':'] = true, [0] = true,   [2] = true,
                                      ['+'] = true, ['-'] = true, ['l'] = true, ['t'] = true, ['g'] = true};
-    struct scan scan = {.ptr = part.ptr, .len = (int64_t)part.len, .offset = (int64_t)part.offset};
-    int64_t evidence = format == GPS_PNG ? EVIDENCE - 1 : EVIDENCE; /* a chunk's length cannot be guessed */
-    int64_t at = part.offset > 0 ? 1 - evidence : 0;
-    while (format != GPS_OTHER && at < scan.len) {
-        int64_t next = at + 1;
+    struct scan scan = {.ptr = part.ptr,
+                        .len = (int64_t)part.len,
+                        .offset = (int64_t)part.offset,
+                        .file_size = (int64_t)part.file_size};
+    const bool is_last = part.offset + part.len == part.file_size;
+    const int64_t evidence = format == GPS_PNG ? EVIDENCE - 1 : EVIDENCE; /* a chunk's length cannot be guessed */
+    int64_t done = scan.len;
+    int64_t start = resume(&scan, pending);
+    *pending = (struct gps_pending){0};
+    if (scan.is_cut && !is_last) {
+        postpone(&scan, pending, &done);
+    }
+    for (int64_t at = start, next; format != GPS_OTHER && at < done; at = next) {
+        next = at + 1;
         scan.is_cut = false;
-        if (format == GPS_PNG && (at < 0 || part.ptr[at] == 0)) {
+        scan.work.work = GPS_NOTHING;
+        if (format == GPS_PNG && (at < 0 || part.ptr[at] < '\t')) { /* no text is taken for a length */
             next = erase_chunk(&scan, at);
-        } else if (format != GPS_PNG && (at < 0 || begins[part.ptr[at]])) {
+        } else if (format == GPS_MEDIA && at == -EVIDENCE) {
+            erase_compressed_box(&scan, at); /* any other signature would match here */
+        } else if (format != GPS_PNG && at > -EVIDENCE && (at < 0 || begins[part.ptr[at]])) {
             erase_in_media(&scan, at, format == GPS_TIFF);
         }
-        if (scan.is_cut && !part.is_last && at > 0 && scan.len - at >= evidence && scan.len - at <= GPS_REPEAT_BYTES) {
-            return (size_t)at;
+        if (!scan.is_cut || is_last) {
+            continue;
         }
-        at = next;
+        if (at > 0 && scan.len - at >= evidence && scan.len - at <= GPS_REPEAT_BYTES) {
+            done = at;
+        } else if (at >= 0 || scan.work.work > GPS_FIRST_DIRECTORY) { /* the rest of a header is often chance */
+            postpone(&scan, pending, &done);
+        }
     }
-    return part.len;
+    return scan.is_missed ? 0 : (size_t)done;
 }

@@ -71,6 +71,7 @@ struct file_append_in {
     struct id id;
     int64_t at, read, place;
     struct bytes parts;
+    struct gps_pending gps;
 };
 extern const struct field file_append_fields[];
 struct file_in {

@@ -1,4 +1,5 @@
 /* The record, its indexes, and how a query answers with a file's bytes. */
+#include "actors/features.h"
 #include "actors/files/inner.h"
 #include "actors/shared/quota.h"
 #include "node/base/walk.h"
@@ -7,18 +8,20 @@
     FIELD_ID(1, type_, id, FIELD_REQUIRED),                                                      \
         FIELD_STRING(2, type_, name, 1, LIMIT_FILE_NAME_BYTES, FIELD_REQUIRED | FIELD_IN_BYTES), \
         FIELD_STRING(3, type_, type, 1, 0, FIELD_REQUIRED), FIELD_INT(4, type_, size, 0, INT64_MAX, FIELD_REQUIRED)
-const struct field file_fields[] = {SHOWN(file),
-                                    FIELD_ID(5, file, channel, FIELD_REQUIRED),
-                                    FIELD_TIME(6, file, created_at, FIELD_REQUIRED),
-                                    FIELD_ID(7, file, owner, FIELD_HIDDEN),
-                                    FIELD_ID(8, file, message, FIELD_HIDDEN),
-                                    FIELD_BLOB(9, file, parts, 0),
-                                    FIELD_INT(10, file, received, 0, INT64_MAX, 0),
-                                    FIELD_INT(11, file, place, 0, INT64_MAX, FIELD_HIDDEN),
-                                    FIELD_ENUM(12, file, picture, picture_names, 0),
-                                    FIELD_ID(13, file, space, FIELD_HIDDEN),
-                                    {FIELD_AT(TYPE_BYTES, 14, file, thumbnail, FIELD_HIDDEN), .since = 3},
-                                    FIELDS_NAMED("File")};
+const struct field file_fields[] = {
+    SHOWN(file),
+    FIELD_ID(5, file, channel, FIELD_REQUIRED),
+    FIELD_TIME(6, file, created_at, FIELD_REQUIRED),
+    FIELD_ID(7, file, owner, FIELD_HIDDEN),
+    FIELD_ID(8, file, message, FIELD_HIDDEN),
+    FIELD_BLOB(9, file, parts, 0),
+    FIELD_INT(10, file, received, 0, INT64_MAX, 0),
+    FIELD_INT(11, file, place, 0, INT64_MAX, FIELD_HIDDEN),
+    FIELD_ENUM(12, file, picture, picture_names, 0),
+    FIELD_ID(13, file, space, FIELD_HIDDEN),
+    {FIELD_AT(TYPE_BYTES, 14, file, thumbnail, FIELD_HIDDEN), .since = 3},
+    {FIELD_AT(TYPE_OBJECT, 15, file, gps, FIELD_HIDDEN), .sub = gps_pending_fields, .since = GPS_PENDING_SINCE},
+    FIELDS_NAMED("File")};
 const struct field attachment_fields[] = {SHOWN(attachment), FIELDS_NAMED("Attachment")};
 #define ATTACHMENT_SET(ptr, member, value) FIELD_SET(attachment_fields, ptr, struct attachment, member, value)
 
@@ -111,6 +114,7 @@ void file_end_upload(struct file *file)
         FILE_SET(file, size, (int64_t)file_parts_size(file->parts));
         FIELD_CLEAR(file_fields, file, struct file, received);
         FIELD_CLEAR(file_fields, file, struct file, place);
+        FIELD_CLEAR(file_fields, file, struct file, gps);
     }
 }
 

@@ -1,10 +1,12 @@
 /* A file comes, in one request or in several. It counts against its owner's quota before any of its bytes is written,
  * and its bytes lie on a majority of its partition's voters before a command names them. */
+#include "actors/features.h"
 #include "actors/files/gps.h"
 #include "actors/files/inner.h"
 #include "actors/files/jpeg.h"
 #include "actors/shared/quota.h"
 #include "actors/spaces/spaces.h"
+#include "actors/window.h"
 
 #define BODY FIELD_BLOB(1, upload_in, body, LIMIT_UPLOAD_BYTES)
 const struct field file_upload_fields[] = {
@@ -25,6 +27,8 @@ const struct field file_append_fields[] = {FIELD_ID(1, file_append_in, id, 0),
                                            FIELD_INT(3, file_append_in, read, 0, LIMIT_UPLOAD_BYTES, 0),
                                            FIELD_INT(4, file_append_in, place, JPEG_SEGMENTS, JPEG_END, 0),
                                            FIELD_BLOB(5, file_append_in, parts, 0),
+                                           {FIELD_AT(TYPE_OBJECT, 6, file_append_in, gps, FIELD_HIDDEN),
+                                            .sub = gps_pending_fields, .since = GPS_PENDING_SINCE},
                                            FIELDS_END};
 #define ADD_SET(ptr, member, value) FIELD_SET(file_add_fields, ptr, struct file_add_in, member, value)
 #define APPEND_SET(ptr, member, value) FIELD_SET(file_append_fields, ptr, struct file_append_in, member, value)
@@ -82,6 +86,7 @@ enum err file_reserve_reduce(struct command_context *ctx, const void *raw, struc
     FILE_SET(&file, received, 0);
     FIELD_CLEAR(file_fields, &file, struct file, parts);
     FIELD_CLEAR(file_fields, &file, struct file, place);
+    FIELD_CLEAR(file_fields, &file, struct file, gps);
     FIELD_CLEAR(file_fields, &file, struct file, picture); /* the old one stays until this one is there */
     return file_add(ctx, &file);
 }
@@ -118,6 +123,14 @@ enum err file_add_reduce(struct command_context *ctx, const void *raw, struct re
     return OK;
 }
 
+static void set_pending(struct file *file, const struct gps_pending *pending)
+{
+    FILE_SET(file, gps, *pending);
+    if (pending->work == GPS_NOTHING) {
+        FIELD_CLEAR(file_fields, file, struct file, gps);
+    }
+}
+
 enum err file_append_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct file_append_in *in = raw;
@@ -136,6 +149,9 @@ enum err file_append_reduce(struct command_context *ctx, const void *raw, struct
         buf_free(&parts);
         FILE_SET(&file, received, file.received + in->read);
         FILE_SET(&file, place, in->place);
+        if (in->read > 0) { /* a request that took no bytes may have seen an older row */
+            set_pending(&file, &in->gps);
+        }
         file_end_upload(&file);
         TRY(file_change(ctx, &file, before));
     }
@@ -148,7 +164,7 @@ enum err file_append_reduce(struct command_context *ctx, const void *raw, struct
 #define MOTION_JPEG "video/x-motion-jpeg"
 
 /* An unfinished file's `place` keeps its format, which later parts do not show. A PNG has its type for that. */
-static void erase_position(struct procedure *p, bool is_last)
+static enum err erase_position(struct procedure *p)
 {
     _Static_assert((int)GPS_TIFF <= (int)JPEG_END, "the command takes no larger place");
     struct upload_state *st = p->state;
@@ -157,13 +173,26 @@ static void erase_position(struct procedure *p, bool is_last)
                              : bytes_is(file->type, "image/png") ? GPS_PNG
                                                                  : (enum gps_format)file->place;
     if (format == GPS_OTHER) {
-        return;
+        return OK;
     }
-    struct gps_part part = {arena_alloc(p->arena, st->rest.len), st->rest.len, (uint64_t)file->received, is_last};
+    struct gps_part part = {arena_alloc(p->arena, st->rest.len), st->rest.len, (uint64_t)file->received,
+                            (uint64_t)file->size};
+    struct gps_pending pending = file->gps;
     memcpy(part.ptr, st->rest.ptr, part.len);
-    st->rest = bytes_of(part.ptr, gps_erase(format, part));
+    st->rest = bytes_of(part.ptr, gps_erase(format, part, &pending));
+    if (st->rest.len == 0 && part.len > 0) {
+        return reply_invalid(p->reply, "Content-Length", "position_split",
+                             "The file's GPS position is split between parts, and cannot be erased: upload the file "
+                             "again in parts of another size, or remove the position first");
+    }
+    if (CLUSTER_KNOWS(p->known, GPS_PENDING_SINCE)) {
+        set_pending(file, &pending);
+    } else if (pending.work > GPS_FIRST_DIRECTORY) {
+        return ERR_UPGRADING;
+    }
     st->read = (int64_t)st->rest.len;
     FILE_SET(file, place, format == GPS_PNG ? GPS_OTHER : format);
+    return OK;
 }
 
 /* Of a picture in JPEG format only what is to stay. */
@@ -194,7 +223,7 @@ static enum err take_body(struct procedure *p)
         FILE_SET(file, place, place);
         buf_free(&cleaned);
     } else {
-        erase_position(p, last);
+        TRY(erase_position(p));
     }
     return OK;
 }
@@ -403,6 +432,9 @@ static enum err append(struct procedure *p)
     APPEND_SET(&st->append, at, in->at);
     APPEND_SET(&st->append, read, st->read);
     APPEND_SET(&st->append, place, st->file.place);
+    if (FILE_HAS(&st->file, gps)) {
+        APPEND_SET(&st->append, gps, st->file.gps);
+    }
     APPEND_SET(&st->append, parts, bytes_of(st->parts, st->parts_len * sizeof *st->parts));
     procedure_command(p, KIND_FILES, FILES_APPEND, (struct address){id_partition(in->id), id_bytes(&in->id)},
                       &st->append, true);

@@ -126,6 +126,62 @@ def test_a_position_is_erased_across_parts(ada):
         assert kept == upload(ada, sent)[1]
 
 
+def large_exif(values_first=False):
+    """The GPS directory follows a maker note that is larger than two parts."""
+    note, values = b"." * (2 * PART + 1000), struct.pack(">12I", 48, 1, 51, 1, 0, 1, 2, 1, 21, 1, 0, 1)
+    directory = 26 + len(note) + len(values) * values_first
+    at = 26 if values_first else directory + 54
+    gps = struct.pack(">H" + "HHI4sHHII" * 2 + "I", 4, 1, 2, 2, b"N", 2, 5, 3, at, 3, 2, 2, b"E", 4, 5, 3, at + 24, 0)
+    head = b"MM\0*" + struct.pack(">IHHHIII", 8, 1, 0x8825, 4, 1, directory, 0)
+    return head + (values + note + gps if values_first else note + gps + values)
+
+
+def webp_with(exif):
+    image = (MEDIA / "exif.webp").read_bytes()
+    body = image[8:image.index(b"EXIF")] + b"EXIF" + struct.pack("<I", len(exif)) + exif
+    return b"RIFF" + struct.pack("<I", len(body)) + body
+
+
+def large_blocks():
+    """As editors write them: Photoshop's XMP lists every document that was ever pasted."""
+    xmp = (b"<x:xmpmeta xmlns:x='adobe:ns:meta/'><rdf:RDF xmlns:rdf='http://www.w3.org/1999/02/22-rdf-syntax-ns#'>"
+           + b" " * 2 * PART + b"<rdf:Description xmlns:exif='http://ns.adobe.com/exif/1.0/' "
+           b"exif:GPSLatitude='48,51N'/></rdf:RDF></x:xmpmeta>")
+    png, jpeg = (MEDIA / "exif.png").read_bytes(), (MEDIA / "exif.jpg").read_bytes()
+    head, pixels = png[:33], png[png.index(b"IDAT") - 4:]
+    extended = b"".join(
+        struct.pack(">HH", 0xffe1, 77 + len(xmp[at:at + 65000])) + b"http://ns.adobe.com/xmp/extension/\0" + b"A" * 32
+        + struct.pack(">II", len(xmp), at) + xmp[at:at + 65000] for at in range(0, len(xmp), 65000))
+    return {"PNG's XMP": head + chunk(b"iTXt", b"XML:com.adobe.xmp\0\0\0\0\0" + xmp) + pixels,
+            "PNG's Exif": head + chunk(b"eXIf", large_exif()) + pixels,
+            "WebP's Exif": webp_with(large_exif()),
+            "TIFF": large_exif(),
+            "JPEG's extended XMP": jpeg[:2] + extended + jpeg[2:]}
+
+
+@pytest.mark.needs("exiftool")
+@pytest.mark.parametrize("name", large_blocks())
+def test_a_position_is_erased_in_a_block_that_is_larger_than_a_part(ada, name):
+    sent = large_blocks()[name]
+    kept = upload(ada, sent, PART)[1]
+    position, tags = read_tags(kept)
+    assert read_tags(sent)[0] != {} and position == {} and b"48,51N" not in kept
+    assert [tag for tag in tags if tag.endswith(("Warning", "Error"))] == []
+    assert kept == upload(ada, sent)[1] or name == "PNG's Exif"  # which in parts loses more than the position
+    if name.startswith("PNG"):
+        size, kind = struct.unpack(">I4s", kept[33:41])
+        assert kept[33:].startswith(chunk(kind, bytes(size)))
+
+
+def test_a_position_that_is_stored_before_it_is_known_refuses_the_upload(ada):
+    sent = webp_with(large_exif(values_first=True))
+    path = "/v1/files/" + expect(ada.post(f"/v1/files?size={len(sent)}", sent[:2 * PART], raw=True), 201).json["id"]
+    problem = expect(ada.put(f"{path}?at={2 * PART}", sent[2 * PART:], raw=True), 422).json
+    assert problem["errors"][0]["code"] == "position_split"
+    expect(ada.post("/v1/users/me/posts", {"files": [path.rpartition("/")[2]]}), 422)
+    assert struct.pack(">4I", 48, 1, 51, 1) not in upload(ada, sent)[1]
+
+
 def test_motion_jpeg_keeps_its_frames(ada):
     photo = (MEDIA / "exif.jpg").read_bytes()
     frame = upload(ada, photo)[1]
