@@ -284,7 +284,7 @@ static void publish_contact(struct partition *partition)
         known_ns = INT64_MIN;
     }
     if (ns > known_ns) {
-        atomic_store_explicit(&partition->contact_ns, ns, memory_order_relaxed);
+        atomic_store_explicit(&partition->contact_ns, ns, memory_order_release);
     }
 }
 
@@ -371,7 +371,7 @@ bool partition_is_led_here(struct partition *partition)
 bool partition_is_in_contact(const struct node *node)
 {
     const struct partition *system = &node->partitions[0];
-    int64_t contact_ns = atomic_load_explicit(&system->contact_ns, memory_order_relaxed);
+    int64_t contact_ns = atomic_load_explicit(&system->contact_ns, memory_order_acquire);
     bool is_current = contact_ns == INT64_MAX ? partition_carried_out(system) >= system->at_start
                                               : clock_boot_ns(node->clock) - contact_ns < LIMIT_CONTACT_MS * 1000000LL;
     /* Its leader may have been heard just before it halted. */

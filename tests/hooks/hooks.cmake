@@ -16,6 +16,9 @@ target_link_options(test_hooks INTERFACE LINKER:--wrap=call_start LINKER:--wrap=
 target_sources(test_hooks PRIVATE hooks/paused_hashing.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=hashers_run)
 
+target_sources(test_hooks PRIVATE hooks/catching_up.c)
+target_link_options(test_hooks INTERFACE LINKER:--wrap=partition_is_in_contact LINKER:--wrap=verified_tokens_get)
+
 target_sources(test_hooks PRIVATE hooks/reads.c)
 target_link_options(test_hooks INTERFACE LINKER:--wrap=state_lookup_get LINKER:--wrap=state_lookup_seek)
 

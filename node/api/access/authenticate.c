@@ -7,6 +7,7 @@
 #include "node/core/upgrade.h"
 #include "node/crypto/token_cache.h"
 #include "node/partition/partition.h"
+#include "node/time/stamp.h"
 
 struct bytes authenticate_bearer(const struct http_request *http)
 {
@@ -59,4 +60,16 @@ enum err authenticate_refusal(const struct node *node)
         return ERR_OUTDATED;
     }
     return partition_is_in_contact(node) ? ERR_UNAUTHORIZED : ERR_NO_QUORUM;
+}
+
+enum err authenticate_or_refuse(struct node_worker *worker, const char *facade, struct bytes token,
+                                const struct token_entry **out)
+{
+    *out = NULL;
+    if (token.len == 0) {
+        return ERR_UNAUTHORIZED;
+    }
+    enum err refusal = authenticate_refusal(worker->node);
+    *out = authenticate(worker, facade, token, stamp_now(worker->node).now_ms);
+    return *out != NULL ? OK : refusal;
 }

@@ -14,7 +14,12 @@ const struct token_entry *authenticate(struct node_worker *worker, const char *f
 /* What the token says, as it counts at this listener. If operators have an address of their own, administrators are
  * ordinary users at all others. */
 struct claims authenticate_claims(const struct token_entry *entry, const struct http_listener *listener);
-/* Why authenticate found no account for a token. A node that does not know the newest keys cannot say whose it is. */
+/* The error for a credential that has no account here: ERR_UNAUTHORIZED, or a 503 from a node that may lack the newest
+ * keys. Call it before the lookup. Otherwise a node that catches up in between would refuse a valid token with 401, and
+ * the client would sign its user out. */
 enum err authenticate_refusal(const struct node *node) MUST_USE;
+/* authenticate, with the error of authenticate_refusal. An empty token is ERR_UNAUTHORIZED at any node. */
+enum err authenticate_or_refuse(struct node_worker *worker, const char *facade, struct bytes token,
+                                const struct token_entry **out) MUST_USE;
 
 #endif

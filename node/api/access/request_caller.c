@@ -52,8 +52,3 @@ bool request_input_is_within_limits(struct request *request)
     const struct op *op = request->match.route->op;
     return op == NULL || rate_class_of(op, request->in) == rate_class_of(op, NULL) || request_is_within_limits(request);
 }
-
-enum err request_token_error(const struct request *request, struct bytes token)
-{
-    return token.len == 0 ? ERR_UNAUTHORIZED : authenticate_refusal(node_of(request));
-}

@@ -17,7 +17,5 @@ static inline bool request_count_refusal(struct request *request)
 {
     return request->has_awaited_key || request_is_within_limits(request);
 }
-/* The error for a token that is missing, or has no owner. */
-enum err request_token_error(const struct request *request, struct bytes token) MUST_USE;
 
 #endif

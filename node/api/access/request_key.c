@@ -7,7 +7,6 @@
 #include "node/api/access/api_key_check.h"
 #include "node/base/when.h"
 #include "node/exec/background/row_task.h"
-#include "node/partition/partition.h"
 #include "node/time/stamp.h"
 
 struct key_wait {
@@ -35,15 +34,15 @@ static void give_up(void *task)
     row_task_abandon(task);
 }
 
-bool request_awaits_key(struct request *request, struct bytes token)
+bool request_awaits_key(struct request *request, struct bytes token, enum err refusal)
 {
     struct api_key_text text;
-    return api_key_parse(token, &text) && request_awaits_new_keys(request);
+    return api_key_parse(token, &text) && request_awaits_new_keys(request, refusal);
 }
 
-bool request_awaits_new_keys(struct request *request)
+bool request_awaits_new_keys(struct request *request, enum err refusal)
 {
-    if (request->has_awaited_key || request->worker->reader == NULL || !partition_is_in_contact(node_of(request))) {
+    if (refusal != ERR_UNAUTHORIZED || request->has_awaited_key || request->worker->reader == NULL) {
         return false;
     }
     struct key_wait *wait = arena_zalloc(&request->arena, sizeof *wait);

@@ -89,16 +89,16 @@ static enum flow_next authenticate_token(struct request *request, enum role role
     if (role == ROLE_NONE && op->method != METHOD_GET && !facade_route_of(op)->optional) {
         return FLOW_NEXT;
     }
-    const struct request_head head = {request->worker, request->facade, request->http, &request->client.address};
-    const struct token_entry *entry = find_token_owner(&head);
-    if (entry != NULL) {
+    const struct token_entry *entry;
+    struct bytes token = facade_http_token(request->facade, request->http);
+    enum err err = authenticate_or_refuse(request->worker, request->facade->name, token, &entry);
+    if (err == OK) {
         request_set_caller(request, entry);
         return request->caller.role < role ? request_refuse_role(request) : FLOW_NEXT;
     }
     if (role == ROLE_NONE) {
         return FLOW_NEXT;
     }
-    enum err err = request_token_error(request, facade_http_token(request->facade, request->http));
     return flow_fail(&request->flow, request_count_refusal(request) ? err : ERR_RATE_LIMITED);
 }
 
@@ -136,6 +136,7 @@ static const struct token_entry *find_signer(const struct request_head *head)
 static enum flow_next authenticate_signature(struct request *request, enum role role)
 {
     const struct token_entry *entry;
+    enum err refusal = authenticate_refusal(node_of(request));
     enum err err = request_check_signature(request, &entry);
     if (err == OK) {
         request_set_caller(request, entry);
@@ -147,8 +148,7 @@ static enum flow_next authenticate_signature(struct request *request, enum role 
     if (err != ERR_UNAUTHORIZED) {
         return flow_fail(&request->flow, err);
     }
-    return request_awaits_new_keys(request) ? FLOW_WAIT
-                                            : flow_fail(&request->flow, authenticate_refusal(node_of(request)));
+    return request_awaits_new_keys(request, refusal) ? FLOW_WAIT : flow_fail(&request->flow, refusal);
 }
 
 /* ---- bodies ---- */

@@ -68,10 +68,11 @@ static const struct token_entry *find_sender(const struct request_head *head)
 static bool socket_awaits_key(struct request *request)
 {
     const struct page_route *page = request->match.route->page;
+    const struct token_entry *entry;
     struct bytes token;
     return page != NULL && page->answer == socket_page &&
-           socket_handshake_token(request->worker, request->http, &token) == OK && token.len > 0 &&
-           token_owner(request->worker, token) == NULL && request_awaits_key(request, token);
+           socket_handshake_token(request->worker, request->http, &token) == OK &&
+           request_awaits_key(request, token, authenticate_or_refuse(request->worker, NULL, token, &entry));
 }
 
 static enum flow_next authorize_key(struct request *request, const struct token_entry *entry, enum role role)
@@ -92,6 +93,7 @@ struct presented {
     struct bytes token;
     enum err err;                    /* ERR_CROSS_SITE: another site's page has sent the cookie */
     const struct token_entry *entry; /* NULL: there is no valid token */
+    enum err refusal;                /* the error for that */
 };
 
 static bool takes_optional_session(const struct request *request)
@@ -115,7 +117,7 @@ static bool identifies_sender(struct request *request, const struct presented *p
         return entry == NULL || !entry->claims.is_key ||
                api_key_refusal(entry, &request->match, &request->arena) == NULL;
     case OPEN_STATISTICS: /* monitoring matters most when the node cannot check tokens */
-        return authenticate_refusal(node_of(request)) == ERR_UNAUTHORIZED;
+        return (entry != NULL ? authenticate_refusal(node_of(request)) : presented->refusal) == ERR_UNAUTHORIZED;
     default: return takes_optional_session(request) && entry != NULL && !entry->claims.is_key;
     }
 }
@@ -141,8 +143,8 @@ static enum flow_next require_caller(struct request *request, const struct prese
     if (presented->err != OK) {
         return flow_fail(&request->flow, presented->err);
     }
-    enum err err = request_token_error(request, presented->token);
-    return request_awaits_key(request, presented->token) ? FLOW_WAIT : flow_fail(&request->flow, err);
+    enum err err = presented->refusal;
+    return request_awaits_key(request, presented->token, err) ? FLOW_WAIT : flow_fail(&request->flow, err);
 }
 
 /* Finds the caller, in the same way for every route and credential. The route only says whether it needs one. */
@@ -151,7 +153,7 @@ static enum flow_next authenticate_caller(struct request *request, enum role rol
     struct presented presented = {0};
     presented.err = browser_token(request->worker, request->http, &presented.token);
     if (presented.err == OK) {
-        presented.entry = token_owner(request->worker, presented.token);
+        presented.refusal = authenticate_or_refuse(request->worker, NULL, presented.token, &presented.entry);
     }
     if (role != ROLE_NONE) {
         return require_caller(request, &presented, role);

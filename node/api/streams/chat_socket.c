@@ -9,7 +9,6 @@
 #include "node/api/streams/streams.h"
 #include "node/base/event_list.h"
 #include "node/http/websocket.h"
-#include "node/time/stamp.h"
 
 struct chat_socket {
     struct websocket *websocket;
@@ -138,11 +137,8 @@ static void on_ended(struct stream *stream)
 static enum err sign_in(struct chat_socket *socket)
 {
     struct node_worker *worker = socket->worker;
-    int64_t now_ms = stamp_now(worker->node).now_ms;
-    const struct token_entry *entry = authenticate(worker, chat_facade.name, buf_bytes(&socket->token), now_ms);
-    if (entry == NULL) {
-        return authenticate_refusal(worker->node);
-    }
+    const struct token_entry *entry;
+    TRY(authenticate_or_refuse(worker, chat_facade.name, buf_bytes(&socket->token), &entry));
     socket->stream = (struct stream){.worker = worker,
                                      .conn = websocket_conn(socket->websocket),
                                      .claims = authenticate_claims(entry, socket->listener),

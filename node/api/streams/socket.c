@@ -266,11 +266,9 @@ static enum err open_stream(struct socket *socket, const struct claims *claims)
 static enum err sign_in(struct socket *socket, struct bytes token)
 {
     struct node_worker *worker = socket->worker;
-    const struct token_entry *entry = authenticate(worker, NULL, token, stamp_now(worker->node).now_ms);
+    const struct token_entry *entry;
     TRY(partition_is_stalled(worker->node) ? ERR_NO_QUORUM : OK);
-    if (entry == NULL) {
-        return authenticate_refusal(worker->node);
-    }
+    TRY(authenticate_or_refuse(worker, NULL, token, &entry));
     struct claims claims = authenticate_claims(entry, socket->listener);
     const struct claims *before = &socket->stream.claims;
     if (socket->stream.open && claims.is_key && !id_eq(claims.session, before->session)) {
@@ -692,8 +690,9 @@ int socket_page(struct node *node, const struct http_request *request, struct pa
 {
     struct bytes token, protocol = websocket_offer(request, "belfry");
     out->err = socket_handshake_token(out->worker, request, &token);
-    if (out->err == OK && token.len > 0 && authenticate(out->worker, NULL, token, stamp_now(node).now_ms) == NULL) {
-        out->err = authenticate_refusal(node);
+    if (out->err == OK && token.len > 0) {
+        const struct token_entry *entry;
+        out->err = authenticate_or_refuse(out->worker, NULL, token, &entry);
     }
     if (out->err == OK && token.len > 0 && partition_is_stalled(node)) {
         out->err = ERR_NO_QUORUM;

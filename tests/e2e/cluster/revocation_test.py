@@ -7,7 +7,8 @@ import pytest
 
 from chat_users import User
 from events import Stream
-from harness import Cluster, wait
+from facade import Product
+from harness import Cluster, Node, free_ports, wait
 from harness.cli import operate
 from harness.client import expect
 from harness.hooks import settle
@@ -105,3 +106,19 @@ def test_a_cut_off_node_serves_only_local_reads_and_operator_pages(three):
     for node in others:
         node.go_on()
     wait("the revocation arrives", lambda: client.get(reminder + "?consistency=local").status == 401)
+
+
+def test_a_node_that_catches_up_during_a_request_signs_nobody_out(tmp_path):
+    behind, (port,) = tmp_path / "behind", free_ports(1)
+    with contextlib.closing(Node("--partitions", "1", "--listen", f"127.0.0.1:{port},facade=tasks")) as node:
+        node.prefix = ["env", f"CATCHING_UP={behind}"]
+        node.start()
+        fields = {"name": "Ann", "username": "ann", "email": "ann@team", "password": "correct horse"}
+        tasks = Product(port, Product(port).post("/users/signup", fields).json["token"])
+        ada, bob = node.signup("ada"), node.signup("bob")
+        with contextlib.closing(Socket(node.port)) as socket:
+            behind.touch()
+            assert socket.ask(type="auth", token=bob.token)["error"]["code"] == "no_quorum"
+        for ask in lambda: ada.get("/v1/users/me"), lambda: tasks.get("/users/" + "f" * 24):
+            behind.touch()
+            assert [ask().status, ask().status] == [503, 200]
