@@ -31,12 +31,16 @@ static bool leads_here(const struct event_route *route, unsigned partition, unsi
 
 /* ---- the procedure: it writes the JSON, which a later release may change, so no reducer must ---- */
 
-static enum err add_body(struct buf *out, const struct routed_event *event)
+/* The oldest events are dropped first, so the event behind a loss shows the consumer a higher `dropped`. */
+static enum err add_body(struct buf *out, const struct routed_event *event, int64_t dropped)
 {
     json_out_open(out, NULL, '{');
     json_out_str(out, "type", routed_type_names[event->type]);
     json_out_time(out, "timestamp", event->wall_ms);
     json_out_id(out, "account", event->account);
+    if (dropped > 0) {
+        json_out_int(out, "dropped", dropped);
+    }
     json_out_key(out, "data");
     TRY(field_json_from_pack(out, event->type >= ROUTED_REMINDER_FIRED ? reminder_fields : account_details_fields,
                              event->data));
@@ -45,7 +49,7 @@ static enum err add_body(struct buf *out, const struct routed_event *event)
 }
 
 static enum err add_message(struct procedure *p, const struct topic *topic, struct buf *out, int64_t number,
-                            struct bytes packed)
+                            struct bytes packed, int64_t dropped)
 {
     struct routed_event event = {0};
     struct routed_message routed = {0};
@@ -54,7 +58,7 @@ static enum err add_message(struct procedure *p, const struct topic *topic, stru
     char account[ID_TEXT_BYTES];
     TRY(field_unpack(routed_event_fields, packed, &event));
     id_format(event.account, account);
-    enum err err = add_body(&body, &event);
+    enum err err = add_body(&body, &event, dropped);
     if (err == OK) {
         const struct message_encoder encoder = {.source = SOURCE_EVENT_ROUTE, .topic = topic};
         const struct queue_message_in message = {
@@ -76,13 +80,15 @@ static enum err gather(struct procedure *p, struct rows *rows, struct bytes name
     struct walk walk = walk_of(rows, TABLE_ROUTED_EVENT, BYTES_NONE);
     struct buf messages = {0};
     struct topic topic;
+    struct route_backlog backlog;
     TRY(topic_find(rows, name, &topic));
+    TRY(route_backlog_load(rows, &backlog));
     enum err err = OK;
     for (unsigned n = 0; err == OK && n < max && messages.len < LIMIT_ROUTED_BATCH_BYTES; n++) {
         struct bytes key, event;
         err = walk_next(&walk, &key, &event);
         if (err == OK) {
-            err = add_message(p, &topic, &messages, (int64_t)key_u64(key), event);
+            err = add_message(p, &topic, &messages, (int64_t)key_u64(key), event, backlog.dropped);
         }
     }
     FIELD_SET(route_drain_fields, drain, struct route_drain, messages, arena_copy(p->arena, buf_bytes(&messages)));

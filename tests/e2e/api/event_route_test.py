@@ -167,3 +167,21 @@ def test_events_wait_for_a_week_and_are_then_counted_as_dropped(node, root):
         root.sign_in(node)
         assert (root.get(ROUTE)["waiting"], root.get(ROUTE)["dropped"]) == (waiting, dropped + 2 - waiting)
     wait("the metric", lambda: node.holder.metric("belfry_routed_events_dropped_total") == dropped + 2)
+
+
+def test_the_event_behind_a_loss_tells_the_consumer(node, root):
+    def counter_of_next_event():
+        sign_up(node, 1)
+        message, = messages(node, root, topic)
+        return message["body"].get("dropped", 0)
+
+    topic = routed(root)
+    before = counter_of_next_event()
+    root.call(204, "DELETE", "/topics/" + topic)
+    sign_up(node, 2)
+    advance(node, days=8)
+    settle(node)
+    root.sign_in(node)
+    root.call(201, "PUT", "/topics/" + topic, {})
+    advance(node, seconds=6)
+    assert counter_of_next_event() == before + 2
