@@ -13,6 +13,7 @@
 #include "actors/messages/stream_scopes.h"
 #include "actors/messages/view.h"
 #include "node/base/event_list.h"
+#include "node/base/json_out.h"
 #include "node/base/memo.h"
 #include "node/base/text.h"
 
@@ -122,6 +123,7 @@ struct place {
     int64_t said_ms;     /* when the client was given a cursor */
     bool has_activities; /* the partition has; until then its cursors name none */
     bool is_settled;     /* as in struct activity_reader */
+    bool is_behind;      /* the last read has left something for the next */
     bool watches_spaces, wants_levels, rereads;
     bool has_new_lists; /* blocks.kept or known_tags is not in the buffer yet (keep_lists) */
     uint32_t partitions_len, channels_len;
@@ -346,10 +348,26 @@ static size_t begin_event(struct query_context *ctx, struct place *place, const 
     return event;
 }
 
-static void add_gap(struct query_context *ctx, struct place *place, struct buf *out)
+/* `resumed` is the new position in a partition whose log no longer had the old one, if nothing else is lost. The lists
+ * of its channels still have the missed messages, so the event names their range. NULL: there is no such remedy. */
+static void add_gap(struct query_context *ctx, struct place *place, const struct id *resumed, struct buf *out)
 {
     size_t event = begin_event(ctx, place, "stream.gap", out);
-    buf_add_lit(out, "{\"reason\":\"retention\"}");
+    buf_add_lit(out, "{\"reason\":\"retention\"");
+    if (resumed != NULL) {
+        json_out_open(out, "channels", '[');
+        for (const struct channel_place *one = place->channels; one < place->channels + place->channels_len; one++) {
+            if (one->is_in_scope && id_partition(one->channel) == id_partition(*resumed)) {
+                json_out_open(out, NULL, '{');
+                json_out_id(out, "id", one->channel);
+                json_out_id(out, "after", one->from);
+                json_out_id(out, "until", *resumed);
+                buf_add_char(out, '}');
+            }
+        }
+        buf_add_char(out, ']');
+    }
+    buf_add_char(out, '}');
     event_list_end(out, event);
 }
 
@@ -745,22 +763,23 @@ static bool set_back(struct rows *rows, struct place *place, struct id newest)
 
 /* Some of what the client has not heard is gone, or some of what it has heard: it loads anew. */
 static enum err check_gap(struct query_context *ctx, struct rows *rows, struct place *place, struct id *at,
-                          struct buf *out)
+                          bool has_lost_activities, struct buf *out)
 {
     struct id dropped, newest;
     TRY(message_log_dropped(rows, &dropped));
     TRY(message_log_newest(rows, id_partition(*at), &newest));
-    if (!set_back(rows, place, newest) && memcmp(at->b, dropped.b, sizeof dropped.b) >= 0) {
+    bool is_restored = set_back(rows, place, newest);
+    if (!is_restored && memcmp(at->b, dropped.b, sizeof dropped.b) >= 0) {
         return OK;
     }
     *at = newest;
-    add_gap(ctx, place, out);
+    add_gap(ctx, place, is_restored || has_lost_activities ? NULL : at, out);
     return OK;
 }
 
 /* Checks each partition once, as soon as it is current. A client may come from a node that was ahead of this one, and
  * against a stale replica that would look like a gap. */
-static enum err check_gaps(struct query_context *ctx, struct place *place, struct buf *out)
+static enum err check_gaps(struct query_context *ctx, struct place *place, bool has_lost_activities, struct buf *out)
 {
     uint64_t unchecked = 0;
     for (size_t i = 0; place->unchecked != 0 && i < place->partitions_len; i++) {
@@ -768,10 +787,33 @@ static enum err check_gaps(struct query_context *ctx, struct place *place, struc
         uint64_t bit = place->unchecked & stream_partition_bit(partition);
         unchecked |= bit & ctx->stream->stale;
         if ((bit & ~ctx->stream->stale) != 0) {
-            TRY(check_gap(ctx, ctx->rows(ctx, partition), place, &place->at[i], out));
+            TRY(check_gap(ctx, ctx->rows(ctx, partition), place, &place->at[i], has_lost_activities, out));
         }
     }
     place->unchecked = unchecked;
+    return OK;
+}
+
+/* A client that reads more slowly than its channels are written falls behind, until the log no longer has its position.
+ */
+static enum err check_lag(struct query_context *ctx, struct rows *rows, struct place *place, struct id *at,
+                          struct buf *out)
+{
+    struct id dropped;
+    if (!place->is_behind || id_ms(*at) > ctx->now_ms - LIMIT_MESSAGE_LOG_MS / 2) {
+        return OK;
+    }
+    TRY(message_log_dropped(rows, &dropped));
+    if (!id_less(*at, dropped)) {
+        return OK;
+    }
+    for (struct channel_place *one = place->channels; one < place->channels + place->channels_len; one++) {
+        if (id_partition(one->channel) == id_partition(*at) && id_less(one->from, *at)) {
+            one->from = *at;
+        }
+    }
+    TRY(message_log_newest(rows, id_partition(*at), at));
+    add_gap(ctx, place, at, out);
     return OK;
 }
 
@@ -811,6 +853,7 @@ static enum err read_partition(struct query_context *ctx, struct place *place, s
     }
     unsigned silent = 0;
     struct change_batch batch;
+    TRY(check_lag(ctx, rows, place, at, out));
     TRY(find_news(ctx, place, rows, *at, &batch));
     for (const struct news *news = batch.changes; news < batch.changes + batch.len; news++) {
         if (out->len >= room) {
@@ -831,10 +874,15 @@ static enum err read_partition(struct query_context *ctx, struct place *place, s
     return OK;
 }
 
-/* A client that heard nothing for long must not resume from a place that is forgotten by then. */
+/* A client that heard nothing for long must not resume from a place that is forgotten by then. That also holds for its
+ * place in the activities, which other accounts' activities age, but those are kept for a week. */
 static void say_place(struct query_context *ctx, struct place *place, struct buf *out)
 {
-    if (out->len == 0 && place->channels_len > 0 && ctx->now_ms - place->said_ms >= LIMIT_LIVE_SILENT_MS) {
+    enum { ACTIVITIES_SILENT_MS = 24 * 3600 * 1000 };
+    int64_t silent_ms = ctx->now_ms - place->said_ms;
+    bool is_due = place->channels_len > 0 ? silent_ms >= LIMIT_LIVE_SILENT_MS
+                                          : place->has_activities && silent_ms >= ACTIVITIES_SILENT_MS;
+    if (out->len == 0 && is_due) {
         size_t event = begin_event(ctx, place, "stream.position", out);
         buf_add_lit(out, "{}");
         event_list_end(out, event);
@@ -872,7 +920,7 @@ static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
     bool for_account = (ctx->stream->woken & 1) != 0;
     TRY(renew_blocks(ctx, place));
     TRY(for_account ? note_activities(ctx, place) : OK);
-    TRY(check_gaps(ctx, place, out));
+    TRY(check_gaps(ctx, place, false, out));
     TRY(for_account && place->scopes.reads_reminders ? add_own(ctx, place, room, out) : OK);
     for (size_t i = 0; i < place->partitions_len && out->len < room; i++) {
         bool woken = (partitions >> id_partition(place->at[i]) % 64 & 1) != 0;
@@ -882,6 +930,7 @@ static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
     TRY(for_account && place->scopes.reads_chats ? add_activities(ctx, room, out) : OK);
     place = place_in(ctx->stream->place);
     say_place(ctx, place, out);
+    place->is_behind = out->len >= room || ctx->stream->more;
     ctx->stream->ignores_other_partitions = place->is_settled;
     return OK;
 }
@@ -918,9 +967,9 @@ static enum err read_first(struct query_context *ctx, const struct live_in *in, 
     add_start(ctx, out);
     size_t start_len = out->len;
     place->activities = reader.lanes;
-    TRY(check_gaps(ctx, place, out));
+    TRY(check_gaps(ctx, place, gap, out));
     if (gap && out->len == start_len && !(place->scopes.reads_reminders && has_own_gap(ctx, place->events))) {
-        add_gap(ctx, place, out);
+        add_gap(ctx, place, NULL, out);
     }
     TRY(read_on(ctx, room, out));
     if (out->len == start_len) {
