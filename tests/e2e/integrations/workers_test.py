@@ -308,6 +308,7 @@ def test_a_plain_stop_lets_handlers_finish_and_run_resumes(scene):
     worker = scene.start()
     worker.expect("started", "a", 1)
     worker.stop()
+    worker.stop()  # those of one run count as one
     worker.tell("open", "a")
     worker.expect("ended", 0)
     assert worker.events("cancelled") == [] and [scene.get("")[name] for name in ("acked", "depth")] == [1, 1]
@@ -330,6 +331,22 @@ def test_a_stop_after_a_failed_run_is_not_lost(scene):
     worker.stop()
     worker.tell("run")
     worker.expect("ended", 0)
+
+
+def test_a_stop_during_a_pause_ends_the_next_run_and_no_further_one(scene):
+    scene.publish("a b", "listen")
+    worker = scene.start()
+    worker.expect("started", "a", 1)
+    worker.stop()
+    worker.tell("open", "a")
+    worker.expect("ended", 0)
+    requests = len(scene.proxy.seen)
+    worker.stop()
+    worker.tell("run")
+    worker.until("it returns", lambda: len(worker.events("ended")) == 2)
+    assert len(scene.proxy.seen) == requests
+    worker.tell("run")
+    worker.expect("started", "b", 1)
 
 
 def test_jobs_that_arrive_after_a_stop_are_returned_without_an_attempt(scene):

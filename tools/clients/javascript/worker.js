@@ -78,6 +78,7 @@ class Dispatcher {
 
   #stopping = false;
   #wasStopped = false;
+  #wasStoppedLate = false;
   #hasRetriedAtStop = false;
   #ended = false;
   #failure;
@@ -104,14 +105,15 @@ class Dispatcher {
     this.#wake();
   }
 
-  /** Whether the run has failed, so that a stop has yet to make one return. */
+  /** Whether a stop has yet to make a run return: this one has failed, or had ended before the stop. */
   get owesStop() {
-    return this.#wasStopped && this.#failure !== undefined;
+    return this.#wasStoppedLate || (this.#wasStopped && this.#failure !== undefined);
   }
 
   stop(graceMs, deadlineMs) {
     const now = performance.now();
     this.#stopping = this.#wasStopped = true;
+    this.#wasStoppedLate = this.#ended;
     this.#cancelAt = Math.min(this.#cancelAt, now + graceMs);
     this.#endAt = Math.min(this.#endAt, now + deadlineMs);
     this.#sweepAt = 0;
@@ -559,7 +561,7 @@ export class Worker {
     return this.#running ??= this.#run().finally(() => { this.#running = undefined; });
   }
 
-  /** A stop ends a first run, or one after a failure: a signal may arrive while the program starts, or retries. */
+  /** A stop between runs ends the next: a signal may arrive while the program starts, pauses or retries. */
   async #run() {
     const isStopped = this.#stoppedEarly || this.#dispatcher?.owesStop;
     this.#dispatcher = this.#start();

@@ -71,8 +71,9 @@ class AsyncWorker:
         try:
             await asyncio.shield(run)
         except asyncio.CancelledError:
-            dispatcher.stop(STOP_RESERVE_S, 0)
-            await asyncio.wait([run])
+            if not run.done():  # else the stop would end the next run
+                dispatcher.stop(STOP_RESERVE_S, 0)
+                await asyncio.wait([run])
             raise
         finally:
             for task in dispatcher.tasks:

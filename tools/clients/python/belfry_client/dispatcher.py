@@ -113,6 +113,8 @@ class Dispatcher:
         self._cancel_at = self._end_at = math.inf
 
         self._stopping = self._was_stopped = self._has_retried_at_stop = self._is_awake = self.has_ended = False
+        self._was_stopped_late = False
+        self._successor: Dispatcher | None = None
         self._failure: Exception | None = None
         self._timer: asyncio.TimerHandle | None = None
 
@@ -141,11 +143,15 @@ class Dispatcher:
         self._cancel_at = min(self._cancel_at, now + min(grace, deadline))
         self._end_at = min(self._end_at, now + deadline)
         self._stopping = self._was_stopped = True
+        self._was_stopped_late |= self.has_ended
+        if self._successor:  # another thread has begun the next run meanwhile
+            self._successor.stop(deadline, grace)
         self._from_thread(self._sweep_soon)
 
     def inherit_stop(self, previous: "Dispatcher") -> None:
-        """A stop ends the run after a failed one: a signal may arrive while the program waits to try again."""
-        if previous._was_stopped and previous._failure:
+        """A stop between runs ends the next: a signal may arrive while the program pauses, or waits to try again."""
+        previous._successor = self
+        if previous._was_stopped_late or (previous._was_stopped and previous._failure):
             self.stop(None, None)
 
     def wake_from_thread(self) -> None:
