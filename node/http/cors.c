@@ -110,8 +110,8 @@ void cors_add(const char *origins, const struct http_request *http, struct buf *
     buf_add_bytes(headers, origin);
     buf_add_lit(headers,
                 "\r\nAccess-Control-Expose-Headers: Accept, Accept-Encoding, Accept-Patch, Accept-Ranges, Allow, "
-                "Content-Disposition, Content-Range, ETag, Link, Location, RateLimit, RateLimit-Policy, Retry-After, "
-                "WWW-Authenticate, Idempotency-Replayed, "
+                "Content-Disposition, Content-Range, Date, ETag, Link, Location, RateLimit, RateLimit-Policy, "
+                "Retry-After, WWW-Authenticate, Idempotency-Replayed, "
                 "X-Belfry-Consistency, X-Belfry-Leader, "
                 "X-Belfry-Node, X-Request-Id\r\n");
     if (cors_asks(http)) {

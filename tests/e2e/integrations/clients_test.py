@@ -7,7 +7,6 @@ import re
 import ssl
 import subprocess
 import threading
-import time
 
 import pytest
 
@@ -317,26 +316,6 @@ def test_a_bot_gets_the_mentions_from_before_it_followed_a_channel(app, node, la
         show(next(Belfry(nodes, key=key).messages(cursor="0", channels=[os.environ["CHANNEL"]]))["text"])
         """, bot.token, CHANNEL=f"{channel}.{position}")
     assert shown == [[f"hi <@{bot.user['id']}>"]]
-
-
-@each_language
-def test_a_bot_is_told_that_it_has_missed_messages(app, node, language):
-    owner, bot = node.signup(f"writer_{language}"), node.signup(f"absent_{language}")
-    channel = owner.post("/v1/direct", {"usernames": [f"absent_{language}"]}).json["id"]
-    ahead = int(time.time() + 3600) * 1000 << 20  # a cursor that the node has not issued, as after a restore
-    # The owner repeats the report to the bot.
-    shown = app.run(language, [url(node)], """
-        const { CHANNEL: id, OWNER, CURSOR: cursor } = process.env, owner = new Belfry({ nodes, key: OWNER });
-        console.error = text => owner.api.sendChannelMessage({ id, body: { text } });
-        for await (const { text } of new Belfry({ nodes, key }).messages({ cursor })) { show(text); break; }
-        """, """
-        import logging
-        owner, handler = Belfry(nodes, key=os.environ["OWNER"]), logging.Handler()
-        handler.emit = lambda line: owner.api.send_channel_message(os.environ["CHANNEL"], {"text": line.getMessage()})
-        logging.getLogger("belfry_client").addHandler(handler)
-        show(next(Belfry(nodes, key=key).messages(cursor=os.environ["CURSOR"]))["text"])
-        """, bot.token, CHANNEL=channel, OWNER=owner.token, CURSOR=str(ahead))
-    assert shown == [["belfry: messages may be missing: the cursor's events are gone"]]
 
 
 @each_client

@@ -1,5 +1,6 @@
 // The client of belfry: a method for each operation, pagination, events, chat and the queue worker.
 import { ExactJson, Json, requireBytes } from "./bodies.js";
+import { messages } from "./chat.js";
 import { Credentials } from "./credentials.js";
 import { sendEdit } from "./edits.js";
 import { BelfryError } from "./errors.js";
@@ -16,7 +17,6 @@ export { BelfryError } from "./errors.js";
 export { Fork } from "./flows.js";
 export { JobCancelled, PermanentError, Snooze } from "./job.js";
 
-const MESSAGE_EVENTS = ["message.created", "message.direct", "message.mentioned"], RECENT_MESSAGES = 10_000;
 const LIST_STARTS = ["before", "after", "around", "from"]; // the parameters that a cursor replaces
 const KEYLESS_MS = 60_000, JOB_POLL_MS = 20_000;
 const END = Symbol("end"); // of a call that is a part of a longer one
@@ -146,8 +146,9 @@ export class Belfry {
     }), request);
     const isEdit = retry === "edit" && !("if-match" in headers || "if-none-match" in headers);
     const makesKey = retry === "key" && !("idempotency-key" in headers);
-    const { status, headers: received, bytes } =
-      await (isEdit ? sendEdit(request, attempt) : makesKey ? this.#sendWithKey(name, attempt) : attempt());
+    const { status, headers: received, bytes } = await (
+      isEdit ? sendEdit(request, attempt, request.retryForMs ?? this.#transport.retryForMs)
+        : makesKey ? this.#sendWithKey(name, attempt) : attempt());
     if (status === 204 || status === 304) return responseOf(status, received, undefined);
     const isJson = returnsJson && /[/+]json\b/.test(received.get("Content-Type"));
     const document = isJson ? json.parse((decoder ??= new TextDecoder()).decode(bytes)) : bytes;
@@ -203,18 +204,7 @@ export class Belfry {
 
   async* messages(options = {}) {
     requireKnown("messages", options, OPTIONS.stream);
-    const me = await this.api.getMe({}, { retryForMs: Infinity, signal: options.signal }).catch(error => {
-      if (!options.signal?.aborted) throw error;
-    });
-    const recent = new Set(); // a mention in a followed channel comes twice
-    for await (const { event, data } of this.events(options)) {
-      if (event === "stream.gap") console.error("belfry: messages may be missing: the cursor's events are gone");
-      if (!MESSAGE_EVENTS.includes(event) || data.author_id === me.id || data.automatic) continue;
-      const key = `${data.channel} ${data.id}`;
-      if (recent.has(key)) continue;
-      if (recent.add(key).size > RECENT_MESSAGES) recent.delete(recent.values().next().value);
-      yield data;
-    }
+    yield* messages(this, options);
   }
 
   reply(message, text, options = {}) {

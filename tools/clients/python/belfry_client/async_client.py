@@ -10,7 +10,7 @@ from belfry_client.api import AsyncApi, AsyncLists, ChannelMessage, Delivery, Jo
 from belfry_client.async_runtime import AsyncRuntime
 from belfry_client.async_worker import AsyncWorker
 from belfry_client.calls import Caller, next_page
-from belfry_client.chat import MessageFilter, Replies
+from belfry_client.chat import MessageReader, Replies
 from belfry_client.credentials import Credentials, SessionStore
 from belfry_client.deadlines import ENDS_AT
 from belfry_client.dispatcher import Settings, log_error
@@ -87,12 +87,14 @@ class AsyncBelfry:
     async def messages(self, *, cursor: str | None = None, channels: Sequence[str] = (),
                        on_cursor: Callable[[str], object] | None = None,
                        idle: float | None = None) -> AsyncGenerator[ChannelMessage, None]:
-        wanted = MessageFilter((await self.send("get_me", retry_for=math.inf)).body["id"])
+        me = await self.send("get_me", retry_for=math.inf)
+        reader = MessageReader(self._transport.runtime, self.send, me.body["id"])
         events = self.events(cursor=cursor, channels=channels, on_cursor=on_cursor, idle=idle)
         async with contextlib.aclosing(events):
             async for event in events:
-                if wanted.admits(event):
-                    yield event.data
+                reader.add(event)
+                while message := await reader.next():
+                    yield message
 
     async def reply(self, message: ChannelMessage, text: str, *, once: bool = False) -> ChannelMessage:
         with self.__replies.sending(message, text, once) as body:

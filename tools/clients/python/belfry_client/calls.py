@@ -85,7 +85,7 @@ class Caller:
         target = target_of(name, path, parameters or {})
         request = Request(target, method, own, body, retry, timeout, retry_for, returns_json, retry_body, on_failure)
         if retry == "edit" and not own.keys() & {"if-match", "if-none-match"}:
-            response = await send_edit(request, self._attempt)
+            response = await send_edit(request, self._attempt, self.transport)
         elif retry == "key" and "idempotency-key" not in own:
             response = await self._send_with_key(name, request)
         else:

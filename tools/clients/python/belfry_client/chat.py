@@ -1,17 +1,19 @@
 """Selects the messages that a bot should see, and makes its replies idempotent."""
 import contextlib
 import itertools
-import logging
-from collections import OrderedDict
-from collections.abc import Iterator
+import math
+from collections import OrderedDict, deque
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from belfry_client.api import ChannelMessage
+from belfry_client.errors import BelfryError, is_foreign
+from belfry_client.runtime import Runtime
 from belfry_client.stream import Event
 
 MESSAGE_EVENTS, RECENT_MESSAGES = ("message.created", "message.direct", "message.mentioned"), 10_000
-
-log = logging.getLogger("belfry_client")
+LOST = ("Messages may be missing: the events after the cursor have expired, or a restore has undone them. "
+        'To go on, pass the cursor "0" for all events that are kept, or none for only new ones')
 
 
 def fingerprint(text: str) -> str:
@@ -52,18 +54,52 @@ class Replies:
             raise
 
 
-class MessageFilter:
-    def __init__(self, own_id: str) -> None:
-        self._own_id = own_id
-        self._recent: dict[tuple[str, str], None] = {}  # a mention in a followed channel comes twice
+class MessageReader:
+    """Turns events into messages, and reads those that the stream has lost from their channel's history.
 
-    def admits(self, event: Event) -> bool:
-        message = event.data
-        if event.event == "stream.gap":
-            log.warning("belfry: messages may be missing: the cursor's events are gone")
-        if event.event not in MESSAGE_EVENTS or message.get("author_id") == self._own_id or message.get("automatic"):
-            return False
-        if (key := (message["channel"], message["id"])) in self._recent:
+    Call `next` until it returns None before you take another event: only that moves the stream's cursor past a gap.
+    """
+
+    def __init__(self, runtime: Runtime, send: Callable[..., Any], own_id: str) -> None:
+        self._runtime, self._send, self._own_id = runtime, send, own_id
+        self._recent: dict[tuple[str, str], None] = {}  # a mention in a followed channel comes twice
+        self._messages: deque[ChannelMessage] = deque()
+        self._pages: list[tuple[dict[str, str], str]] = []  # by channel: its next page, and the last missed id
+
+    def add(self, event: Event) -> None:
+        if event.event in MESSAGE_EVENTS:
+            self._messages.append(event.data)
+        elif event.event == "stream.gap":
+            if "channels" not in event.data:
+                raise BelfryError(410, {"code": "events_lost", "detail": LOST})
+            self._pages = [({"id": one["id"], "after": one["after"]}, one["until"])
+                           for one in reversed(event.data["channels"])]
+
+    async def next(self) -> ChannelMessage | None:
+        while self._messages or self._pages:
+            if not self._messages:
+                await self._read_page(*self._pages.pop())
+            elif self._admits(message := self._messages.popleft()):
+                return message
+        return None
+
+    async def _read_page(self, parameters: dict[str, str], until: str) -> None:
+        """Oldest first. A channel that the bot cannot view is silent, as it is in the stream."""
+        try:
+            response = await self._runtime.resolve(self._send("list_channel_messages", parameters, retry_for=math.inf))
+        except BelfryError as error:
+            if error.status not in (403, 404) or is_foreign(error):
+                raise
+            return
+        items, cursor = response.body["items"], response.body.get("next_cursor")
+        missed = [message for message in reversed(items) if message["id"] <= until]
+        self._messages.extend(missed)
+        if cursor and len(missed) == len(items):
+            self._pages.append(({"id": parameters["id"], "cursor": cursor}, until))
+
+    def _admits(self, message: ChannelMessage) -> bool:
+        key = (message["channel"], message["id"])
+        if message.get("author_id") == self._own_id or message.get("automatic") or key in self._recent:
             return False
         self._recent[key] = None
         if len(self._recent) > RECENT_MESSAGES:

@@ -9,7 +9,7 @@ from belfry_client import names
 from belfry_client.api import Api, ChannelMessage, Delivery, JobState, Lists, Message, Session
 from belfry_client.blocking_runtime import BlockingRuntime
 from belfry_client.calls import Caller, next_page
-from belfry_client.chat import MessageFilter, Replies
+from belfry_client.chat import MessageReader, Replies
 from belfry_client.credentials import Credentials, SessionStore
 from belfry_client.dispatcher import Settings, log_error
 from belfry_client.flows import read_child_results
@@ -102,11 +102,15 @@ class Belfry:
     def messages(self, *, cursor: str | None = None, channels: Sequence[str] = (),
                  on_cursor: Callable[[str], object] | None = None,
                  idle: float | None = None) -> Generator[ChannelMessage, None, None]:
-        """Direct messages, mentions, and the messages of `channels`, except your own and automatic ones."""
-        wanted = MessageFilter(self.send("get_me", retry_for=math.inf).body["id"])
+        """Direct messages, mentions, and the messages of `channels`, except your own and automatic ones.
+
+        Raises BelfryError with the code events_lost if it cannot get those that came after `cursor`.
+        """
+        reader = MessageReader(self._transport.runtime, self.send, self.send("get_me", retry_for=math.inf).body["id"])
         for event in self.events(cursor=cursor, channels=channels, on_cursor=on_cursor, idle=idle):
-            if wanted.admits(event):
-                yield event.data
+            reader.add(event)
+            while message := finish(reader.next()):
+                yield message
 
     def reply(self, message: ChannelMessage, text: str, *, once: bool = False) -> ChannelMessage:
         """Sends each text at most once in reply to a message. Of replies with `once`, only the first is sent."""
