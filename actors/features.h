@@ -199,7 +199,9 @@ enum {
     CLAIMS_ETAG_SINCE = 9,      /* a change of an account's claims obeys If-Match */
     REPEATED_IDS_SINCE = 9,     /* the repeats of an id in one publish need no room */
     CONDITIONS_SINCE = 9,       /* the reducer checks if_published and if_died */
-    MOVED_SLIP_SINCE = 9,       /* a message keeps its destinations in a move to any topic */
+    MOVED_SLIP_SINCE = 9,       /* a message keeps its destinations in a move to any topic, and in a second death */
+    SURE_INTERRUPT_SINCE = 9,   /* a cancellation reaches each running worker, or is refused */
+    SURE_SUCCESS_SINCE = 9,     /* each recent success outlasts its message, for those who wait */
     ADMIN_LOSS_SINCE = 9,       /* the last demotion or deletion of an administrator is stored */
 };
 

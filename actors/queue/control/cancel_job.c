@@ -2,6 +2,7 @@
 #include "actors/queue/control/cancel_job.h"
 
 #include "actors/features.h"
+#include "actors/queue/control/interrupt.h"
 #include "actors/queue/reducers/job_end.h"
 #include "actors/queue/reducers/unique.h"
 
@@ -11,6 +12,7 @@ struct found_job {
     int state;
     struct queue_group *in; /* NULL: the topic has no group */
     struct delivery_entry flight;
+    struct delivery_ref delivery;
 };
 static const struct field found_job_fields[] = {FIELD_STRING(1, found_job, group, 0, 0, FIELD_REQUIRED),
                                                 FIELD_ENUM(2, found_job, state, job_status_names, FIELD_REQUIRED),
@@ -39,20 +41,16 @@ struct found_jobs {
 
 static enum err find_in_group(struct queue *queue, struct queue_group *group, uint64_t id, struct found_jobs *found)
 {
-    enum { SEARCH_UNITS_MAX = 8 * BUDGET_UNITS }; /* enough to read the largest message for each group */
     struct job_view view;
-    enum err err = queue->ctx->spent < SEARCH_UNITS_MAX ? job_view_find(queue, group, id, NULL, &view) : ERR_OVERLOADED;
-    if (err == ERR_OVERLOADED) {
-        return context_limit(queue->ctx, ERR_CONFLICT,
-                             "Too many receives of older messages are in flight: retry when there are fewer");
-    }
+    enum err err = interrupt_view_job(queue, group, id, &view);
     if (err != OK) {
         return err == ERR_NOT_FOUND ? OK : err;
     }
     if (found->len == ARRAY_LEN(found->jobs)) {
         return ERR_CORRUPT;
     }
-    found->jobs[found->len++] = (struct found_job){.state = (int)view.status, .in = group, .flight = view.flight};
+    found->jobs[found->len++] =
+        (struct found_job){.state = (int)view.status, .in = group, .flight = view.flight, .delivery = view.delivery};
     found->can_cancel |= !view.is_erased && !job_status_is_final(view.status);
     return OK;
 }
@@ -62,6 +60,7 @@ static enum err find_in_group(struct queue *queue, struct queue_group *group, ui
 static enum err cancel(struct queue *queue, uint64_t id, const struct found_jobs *found)
 {
     const bool is_in_groups = found->jobs[0].in != NULL && found->jobs[0].state != STATUS_DELAYED;
+    const bool uses_found_deliveries = queue->ctx->known >= SURE_INTERRUPT_SINCE;
     bool has_ended = false;
     struct job_view view;
     for (size_t i = 0; is_in_groups && i < found->len; i++) {
@@ -72,13 +71,18 @@ static enum err cancel(struct queue *queue, uint64_t id, const struct found_jobs
             has_ended = true;
         }
         TRY(job_end_record(queue, found->jobs[i].in, &view, RECORD_FOR_CANCEL));
+        if (uses_found_deliveries && found->jobs[i].state == STATUS_IN_FLIGHT) {
+            TRY(interrupt_in_group(queue, found->jobs[i].in, view.job.number, &view.job.message,
+                                   found->jobs[i].delivery));
+        }
     }
     if (!has_ended) {
         TRY(job_view_find(queue, NULL, id, NULL, &view));
         view.status = STATUS_CANCELLED;
         TRY(job_end_record(queue, NULL, &view, RECORD_FOR_CANCEL));
     }
-    return cancel_message(queue, &(struct cancel_ask){.message = (int64_t)id, .force = true, .interrupt = true});
+    const struct cancel_ask erasure = {.message = (int64_t)id, .force = true, .interrupt = !uses_found_deliveries};
+    return cancel_message(queue, &erasure);
 }
 
 /* The response's `state` is that of the group which got furthest. */

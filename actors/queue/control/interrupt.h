@@ -3,13 +3,23 @@
  * forgets that byte.
  *
  * If the worker is dead, the owner can end that lease by the job's id. The message is erased by then, and with it the
- * row that leads from a delayed message's id to its number. So where the two differ, the id follows in the mark. */
+ * row that leads from a delayed message's id to its number. So where the two differ, the id follows in the mark.
+ * Since SURE_INTERRUPT_SINCE it always does, and so does the delivery.
+ *
+ * Invariant: a request first finds the job's delivery in each group, and is refused if a search exceeds its limit. So
+ * after a 2xx, each worker that has the job learns of it. Before SURE_INTERRUPT_SINCE such a worker was missed. */
 #ifndef BELFRY_ACTORS_QUEUE_INTERRUPT_H
 #define BELFRY_ACTORS_QUEUE_INTERRUPT_H
 
+#include "actors/queue/reducers/job_view.h"
 #include "actors/queue/rows/delivery.h"
 
-/* For all groups that have the message in flight. */
+/* job_view_find with a search of the deliveries. Errors: ERR_NOT_FOUND; ERR_CONFLICT if they are too many. */
+enum err interrupt_view_job(struct queue *queue, struct queue_group *group, uint64_t id, struct job_view *out) MUST_USE;
+/* Only the numbers of `message` are read. */
+enum err interrupt_in_group(struct queue *queue, struct queue_group *group, uint64_t number,
+                            const struct queue_message *message, struct delivery_ref found) MUST_USE;
+/* The same for all groups that have the message in flight. Errors: ERR_CONFLICT, before any write. */
 enum err interrupt_request(struct queue *queue, uint64_t number, const struct queue_message *message) MUST_USE;
 enum err interrupt_is_requested(struct queue *queue, const struct queue_group *group,
                                 const struct delivery_entry *entry, bool *out) MUST_USE;

@@ -27,7 +27,7 @@ bool job_is_skipped(const struct queue *queue, const struct queue_group *group, 
 
 /* Errors: ERR_NOT_FOUND, ERR_OVERLOADED. */
 static enum err search_deliveries(struct queue *queue, const struct queue_group *group, uint64_t number,
-                                  struct delivery_entry *out)
+                                  struct delivery_entry *out, struct delivery_ref *out_ref)
 {
     struct walk walk =
         queue_rows(queue->rows, TABLE_QUEUE_GROUP, queue_group_key(queue->tid, group->gid, ROW_DELIVERY));
@@ -43,6 +43,8 @@ static enum err search_deliveries(struct queue *queue, const struct queue_group 
         for (size_t i = 0; i < delivery.len; i++) {
             memcpy(out, entries.ptr + i * sizeof *out, sizeof *out);
             if (out->number == number) {
+                *out_ref =
+                    (struct delivery_ref){key_read_u64(smallest.ptr), key_read_u64(smallest.ptr + sizeof number)};
                 return OK;
             }
         }
@@ -60,7 +62,7 @@ static enum err view_flight(struct queue *queue, const struct queue_group *group
     if (flight != NULL) {
         view->flight = *flight;
     } else {
-        TRY(search_deliveries(queue, group, view->job.number, &view->flight));
+        TRY(search_deliveries(queue, group, view->job.number, &view->flight, &view->delivery));
     }
     view->status = STATUS_IN_FLIGHT;
     view->attempts = view->flight.attempts;

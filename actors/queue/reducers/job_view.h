@@ -24,6 +24,7 @@ struct job_view {
     int64_t skipped_at;           /* if it has expired, or this erasure ends it */
     bool is_returned;             /* dead, because its next topic refused it (returned.h) */
     struct delivery_entry flight; /* if it is in flight */
+    struct delivery_ref delivery; /* that holds it, if the deliveries were searched */
     uint32_t attempts;
     int64_t until_ms; /* the end of its delay or lease; else 0 */
     struct job_note note;
@@ -36,7 +37,8 @@ struct job_view {
 enum err job_view_find(struct queue *queue, struct queue_group *group, uint64_t id, const struct delivery_entry *flight,
                        struct job_view *out) MUST_USE;
 
-/* For a request that saw the job unfinished under that number, and no longer finds it. Errors: as above. */
+/* For a request that waits for the job, and does not find it. `number` is the one that it saw last, or else the id.
+ * Errors: as above. */
 enum err job_view_find_awaited(struct queue *queue, struct queue_group *group, uint64_t id, uint64_t number,
                                struct job_view *out) MUST_USE;
 /* As in struct message_metadata; none if it is unknown. */

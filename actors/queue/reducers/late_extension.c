@@ -11,7 +11,7 @@ static enum err find_current(struct queue *queue, const struct queue_group *grou
 {
     struct delivery delivery;
     struct delivery_entry *entry;
-    TRY(delivery_search(queue, group, receipt->number, BUDGET_UNITS, &delivery, &entry));
+    TRY(delivery_search(queue, group, receipt->number, (struct delivery_ref){0}, BUDGET_UNITS, &delivery, &entry));
     receipt->smallest = delivery.smallest;
     receipt->id = delivery.id;
     return OK;

@@ -15,7 +15,7 @@ static uint64_t key_hash_of(const uint8_t digest[UNIQUE_DIGEST_BYTES])
 
 /* Errors: ERR_NOT_FOUND, a later message has the id, or the search has ended early. */
 static enum err hold_key(struct queue *queue, struct queue_group *group, uint64_t number,
-                         const struct queue_message *message)
+                         const struct queue_message *message, struct delivery_ref found)
 {
     uint8_t digest[UNIQUE_DIGEST_BYTES];
     struct delivery delivery;
@@ -26,21 +26,21 @@ static enum err hold_key(struct queue *queue, struct queue_group *group, uint64_
     if (hold.len > 0) {
         return OK;
     }
-    TRY(delivery_search(queue, group, number, BUDGET_UNITS / queue->state.groups, &delivery, &entry));
+    TRY(delivery_search(queue, group, number, found, BUDGET_UNITS / queue->state.groups, &delivery, &entry));
     entry->key_hash = key_hash_of(digest);
     TRY(queue_group_hold(queue, group, number, entry->key_hash));
     return delivery_update(queue, group, &delivery);
 }
 
 enum err unique_hold_begin(struct queue *queue, struct queue_group *group, uint64_t number,
-                           const struct queue_message *message)
+                           const struct queue_message *message, struct delivery_ref found)
 {
     if (queue->ctx->known < JOB_ENDS_SINCE || (message->flags & QUEUE_MESSAGE_UNIQUE) == 0) {
         return OK;
     }
     queue->state.ends.has_unique_holds = true;
     queue->changed = true;
-    enum err err = message->key_hash == 0 ? hold_key(queue, group, number, message) : OK;
+    enum err err = message->key_hash == 0 ? hold_key(queue, group, number, message, found) : OK;
     return err == ERR_NOT_FOUND ? OK : err;
 }
 

@@ -59,6 +59,11 @@ struct delivery_terms {
     uint32_t retry_last_after;  /* applies if the topic lacks that setting */
 };
 
+/* What a delivery's key ends with. */
+struct delivery_ref {
+    uint64_t smallest, id; /* smallest 0: unknown */
+};
+
 struct delivery {
     uint64_t smallest; /* of the numbers when it was made */
     uint64_t id;       /* no later command gives it again: receipts.h */

@@ -1,12 +1,14 @@
 /* Searches a group's deliveries backwards, since a message is mostly near the smallest of its delivery. */
 #include "actors/queue/rows/delivery_search.h"
 
-enum err delivery_search(struct queue *queue, const struct queue_group *group, uint64_t number, uint64_t budget,
-                         struct delivery *out, struct delivery_entry **out_entry)
+enum err delivery_search(struct queue *queue, const struct queue_group *group, uint64_t number,
+                         struct delivery_ref from, uint64_t budget, struct delivery *out,
+                         struct delivery_entry **out_entry)
 {
     const struct queue_key prefix = queue_group_key(queue->tid, group->gid, ROW_DELIVERY);
     const uint64_t budget_end = queue->ctx->spent + budget;
-    *out = (struct delivery){.smallest = number + 1};
+    *out = from.smallest != 0 ? (struct delivery){.smallest = from.smallest, .id = from.id + 1}
+                              : (struct delivery){.smallest = number + 1};
     while (queue->ctx->spent < budget_end) {
         struct queue_key before = prefix;
         struct bytes key, row;
