@@ -130,6 +130,7 @@ static void close_entry(struct ledger *ledger, struct view *view, struct job *jo
     view->closed++;
     view->must_count += (causes & BIT(DROP_UNCOUNTED)) == 0;
     entry->is_finished = true;
+    entry->closed_at = ledger->now_ms;
     entry->is_acked = (causes & BIT(DROP_AS_ACKED)) != 0;
 }
 

@@ -65,6 +65,7 @@ struct entry {
     int64_t dead_until;
     bool is_finished, is_redriven, is_sent_dead;
     bool is_acked;
+    int64_t closed_at;
     enum job_status status; /* what the views showed at viewed_at */
     int64_t viewed_at;
 };

@@ -3,6 +3,7 @@
 
 #include "actors/queue/export/export.h"
 #include "actors/queue/inspection/job_list.h"
+#include "actors/queue/rows/recent_acks.h"
 
 /* The ledger keeps a skipped job open until a receive or the alarm has passed it. */
 static bool fits_place(const struct job_view *view, const struct entry *entry)
@@ -29,9 +30,11 @@ static void audit_record(struct ledger *ledger, struct queue *queue, struct queu
     struct job_view view;
     if (job_view_find(queue, group, job->id, NULL, &view) != OK) {
         require(ledger, !is_just_erased || !must_have, FAULT_VIEW, job);
-        if (job_view_find_awaited(queue, group, job->id, job->number, &view) == OK) {
-            require(ledger, view.status != STATUS_DONE || entry->is_acked, FAULT_VIEW, job);
-        }
+        const bool is_success =
+            job_view_find_awaited(queue, group, job->id, job->number, &view) == OK && view.status == STATUS_DONE;
+        const bool is_awaited = is_just_erased && entry->status == STATUS_DONE && queue->topic.retain_acked &&
+                                !is_deletion && entry->closed_at > ledger->now_ms - WAITER_GRACE_MS;
+        require(ledger, is_success ? entry->is_acked : !is_awaited, FAULT_VIEW, job);
         return;
     }
     require(ledger, ledger->op != QUEUE_DO_PURGE || job->topic != WORK, FAULT_VIEW, job);

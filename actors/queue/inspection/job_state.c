@@ -241,10 +241,12 @@ static bool keep_waiting(struct procedure *p, uint64_t tid, uint64_t number)
 
 static enum err find_view(struct procedure *p, struct reading *reading, struct job_view *out)
 {
+    const struct job_in *in = p->in;
     const struct job_wait *st = p->state;
-    enum err err = job_view_find(&reading->queue, reading->group, st->client.at, NULL, out);
-    if (err == ERR_NOT_FOUND && st->watches > 0 && reading->group != NULL) {
-        err = job_view_find_awaited(&reading->queue, reading->group, st->client.at, st->watched, out);
+    const uint64_t id = st->client.at;
+    enum err err = job_view_find(&reading->queue, reading->group, id, NULL, out);
+    if (err == ERR_NOT_FOUND && in->wait_ms > 0 && reading->group != NULL) {
+        err = job_view_find_awaited(&reading->queue, reading->group, id, st->watches > 0 ? st->watched : id, out);
     }
     if (err == OK && st->is_own && !id_eq(job_view_producer(out), message_producer_of(&p->caller))) {
         return ERR_NOT_FOUND;

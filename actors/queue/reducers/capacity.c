@@ -48,8 +48,7 @@ static enum err drop_oldest(struct queue *queue, uint64_t count, uint64_t bytes_
         if (err != OK) {
             return err == ERR_NOT_FOUND ? OK : err;
         }
-        TRY(queue_drop(queue, number, DROP_OVERFLOW));
-        queue->state.first = number + 1;
+        TRY(queue_drop_oldest(queue, number));
     }
     return OK;
 }

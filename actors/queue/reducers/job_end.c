@@ -74,14 +74,28 @@ static enum err keep_success(struct queue *queue, struct queue_group *group, uin
     return job_record_put(queue, record);
 }
 
-/* A parent also reads a child that has no result. With drop_oldest, such a one may still be running. */
+/* A parent also reads a child that has no result. */
 static enum err is_successful_child(struct queue *queue, struct queue_group *group, uint64_t number,
-                                    const struct queue_message *message, const struct job_note *note,
-                                    enum drop_reason reason, bool *out)
+                                    const struct queue_message *message, const struct job_note *note, bool *out)
 {
-    *out = note->parent.len > 0 && note->end == JOB_END_NONE && queue->ctx->known >= RESULT_WAITS_SINCE &&
-           (note->result.len > 0 || reason != DROP_OVERFLOW);
+    *out = note->parent.len > 0 && note->end == JOB_END_NONE && queue->ctx->known >= RESULT_WAITS_SINCE;
     return *out ? queue_group_has_finished(queue, group, number, message, out) : OK;
+}
+
+/* The acknowledgement of an erased job names only its number. A caller that has last seen the job delayed knows only
+ * its id, so a record links the two. */
+static enum err keep_id_if_running(struct queue *queue, const struct queue_group *group, uint64_t number, uint64_t id)
+{
+    bool is_redriven;
+    const enum err err = id != number ? flight_find(queue, group, number, &is_redriven) : ERR_NOT_FOUND;
+    if (err != OK) {
+        return err == ERR_NOT_FOUND ? OK : err;
+    }
+    return job_record_put(queue, (struct job_record){.id = (int64_t)id,
+                                                     .gid = group->gid,
+                                                     .number = (int64_t)number,
+                                                     .purpose = RECORD_FOR_WAITERS,
+                                                     .status = STATUS_IN_FLIGHT});
 }
 
 /* Every erasure in an ordinary topic comes here, so it builds a view only for a child, or a job with a result or a
@@ -101,7 +115,7 @@ static enum err keep_for_waiters(struct queue *queue, struct queue_group *group,
         struct job_note note;
         TRY(job_note_find(queue->rows, queue->tid, group->gid, number, &note));
         bool is_for_parent;
-        TRY(is_successful_child(queue, group, number, message, &note, reason, &is_for_parent));
+        TRY(is_successful_child(queue, group, number, message, &note, &is_for_parent));
         if (is_for_parent) {
             return keep_record(queue, group, message->id, reason, RECORD_FOR_WAITERS);
         }
@@ -111,7 +125,10 @@ static enum err keep_for_waiters(struct queue *queue, struct queue_group *group,
     }
     if (reason == DROP_OVERFLOW && group->state.in_flight > 0) {
         queue->state.ends.dropped_before = number + 1;
-        return OK;
+        if (queue->ctx->known < SURE_SUCCESS_SINCE) {
+            return OK;
+        }
+        TRY(keep_id_if_running(queue, group, number, message->id));
     }
     bool has_succeeded = group->state.active_at > since && number >= group->state.start;
     if (has_succeeded && reason != DROP_AS_ACKED) {

@@ -4,7 +4,7 @@
  * which stores what the view shows at that moment:
  *
  *   with result_retention_ms   a record for each group (job_record.h); an unfinished job becomes `skipped`
- *   without it                 only a success or a move of the last seconds, for the requests that were waiting: a
+ *   without it                 only a success or a move of the last seconds, for the requests that wait: a
  *                              record if it has a result or a reason, and otherwise its id (recent_acks.h)
  *
  * A child that has succeeded always gets a record, which then stays for its parent (forks/result_wait.h).

@@ -13,7 +13,7 @@
 enum record_purpose {
     RECORD_FOR_SETTING, /* result_retention_ms */
     RECORD_FOR_CANCEL,  /* the same, or retention_ms without that setting. Also for job_end_keep_late */
-    RECORD_FOR_WAITERS, /* WAITER_GRACE_MS. It is not charged, and only a request that was waiting sees it */
+    RECORD_FOR_WAITERS, /* WAITER_GRACE_MS. It is not charged, and only a request that waits sees it */
     RECORD_FOR_PARENT,  /* until the parent has finished (forks/result_wait.h). Since RESULT_WAITS_SINCE */
     RECORD_PURPOSES
 };

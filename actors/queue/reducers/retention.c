@@ -542,6 +542,23 @@ static void resume_marking(struct queue *queue)
     }
 }
 
+enum err queue_drop_oldest(struct queue *queue, uint64_t number)
+{
+    const bool must_mark = queue->ctx->known >= SURE_SUCCESS_SINCE && number >= queue->state.swept &&
+                           queue->topic.retain_acked && queue->topic.result_retention_ms == 0;
+    if (must_mark) {
+        unsigned looks = 0;
+        TRY(queue_all_groups(queue));
+        for (struct queue_group *group = queue->groups; group != NULL; group = group->next) {
+            TRY(group->state.in_flight > 0 ? mark_up_to(queue, group, number, &looks) : OK);
+        }
+        queue->state.swept = number + 1;
+    }
+    TRY(queue_drop(queue, number, DROP_OVERFLOW));
+    queue->state.first = number + 1;
+    return OK;
+}
+
 static bool has_met(const struct queue *queue, const struct reclaim_goal *goal, uint64_t count, uint64_t bytes)
 {
     bool is_out_of_time = queue->ctx->known >= LARGE_MESSAGE_WORK_SINCE && queue->moves >= LIMIT_QUEUE_DUE_MOVES;

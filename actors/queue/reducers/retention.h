@@ -17,6 +17,9 @@ struct reclaim_goal {
 enum err queue_reclaim(struct queue *queue, struct reclaim_goal goal) MUST_USE;
 /* One bounded step of a sweep up to that number, which erases only finished messages. */
 enum err queue_erase_finished(struct queue *queue, uint64_t end, bool *out_more) MUST_USE;
+/* Erases the oldest message, which has this number, in any state. It follows queue_reclaim in the same command, and
+ * continues that sweep's marking, so job_end_keep can tell a finished job from a running one without a search. */
+enum err queue_drop_oldest(struct queue *queue, uint64_t number) MUST_USE;
 /* Is there anything left that it could find? */
 bool queue_may_reclaim(const struct queue *queue);
 /* A group is through with it, or that time has come: it is erased, if it is not to be kept and nobody has anything to

@@ -1,6 +1,7 @@
 /* Collects the ranges of erased, acknowledged jobs during a command, and stores them at its end. */
 #include "actors/queue/rows/recent_acks.h"
 
+#include "actors/features.h"
 #include "actors/queue/rows/row.h"
 #include "node/base/endian.h"
 
@@ -48,6 +49,23 @@ enum err recent_acks_save(struct queue *queue, struct queue_group *group)
     return row_put(GROUP_ROW(queue, group, &ack_rows), row, acks->len * RANGE_BYTES);
 }
 
+/* Takes out the ranges that adjoin this one, and widens it by them. */
+static void absorb_neighbours(struct recent_acks *acks, struct ack_range *range)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < acks->len; i++) {
+        const struct ack_range other = acks->ranges[i];
+        if (other.last + 1 == range->first) {
+            range->first = other.first;
+        } else if (range->last + 1 == other.first) {
+            range->last = other.last;
+        } else {
+            acks->ranges[kept++] = other;
+        }
+    }
+    acks->len = kept;
+}
+
 enum err recent_acks_add(struct queue *queue, struct queue_group *group, uint64_t id)
 {
     struct ack_range range = {id, id, queue->ctx->now_ms};
@@ -56,7 +74,12 @@ enum err recent_acks_add(struct queue *queue, struct queue_group *group, uint64_
         TRY(load(queue, group, group->unsaved_acks));
     }
     struct recent_acks *acks = group->unsaved_acks;
-    if (acks->len > 0 && acks->ranges[acks->len - 1].last + 1 == id) {
+    if (queue->ctx->known >= SURE_SUCCESS_SINCE) {
+        absorb_neighbours(acks, &range);
+        if (acks->len == RANGES_MAX) {
+            return ERR_LIMIT_REACHED;
+        }
+    } else if (acks->len > 0 && acks->ranges[acks->len - 1].last + 1 == id) {
         range.first = acks->ranges[--acks->len].first;
     } else if (acks->len == RANGES_MAX) {
         if (acks->ranges[0].at == range.at) {

@@ -10,7 +10,8 @@
 
 enum { WAITER_GRACE_MS = 10000 }; /* a waiting request has so long to read an end */
 
-/* A full row forgets its oldest range. Errors: ERR_LIMIT_REACHED, all ranges are from this millisecond. */
+/* Errors: ERR_LIMIT_REACHED, the row is full, so the job needs a record. Before SURE_SUCCESS_SINCE a full row forgot
+ * its oldest range, unless that was from this millisecond. */
 enum err recent_acks_add(struct queue *queue, struct queue_group *group, uint64_t id) MUST_USE;
 /* A part of queue_save. */
 enum err recent_acks_save(struct queue *queue, struct queue_group *group) MUST_USE;

@@ -116,7 +116,34 @@ def test_a_waiting_caller_gets_the_success_of_a_job_that_is_erased(node, ada, ca
         succeed(topic, held, **fields)
         assert response().json == {"id": job, "state": "done", "finished": True, **fields} | (
             {"ended_at": ANY} if fields else {})
-    assert end(topic, job + "?wait_ms=1") == 404 and "result_bytes" not in topic.get()
+    assert (end(topic, job + "?wait_ms=1"), end(topic, job)) == ("done", 404) and "result_bytes" not in topic.get()
+    later(node, minutes=1)
+    assert end(topic, job + "?wait_ms=1") == 404
+
+
+def test_a_success_outlasts_many_erasures_out_of_order(node, ada):
+    topic = Topic(ada)
+    jobs = topic.publish(*range(600), ttl_ms=MINUTE_MS)
+    held = topic.receive(max=600)
+    later(node, minutes=2)
+    for part in held[:200:2], held[200:400:2], held[400::2]:
+        call(topic, "POST", "/groups/g/ack", {"receipts": [job["receipt"] for job in part]})
+    assert {end(topic, job + "?wait_ms=1") for job in (jobs[0], jobs[254], jobs[256], jobs[598])} == {"done"}
+
+
+@pytest.mark.parametrize("fields", [{}, {"delay_ms": 1}])
+def test_drop_oldest_tells_a_success_from_a_running_job(node, ada, fields):
+    topic = Topic(ada, max_messages=3, overflow="drop_oldest")
+    call(topic, "PUT", "/groups/behind", {})
+    jobs = topic.publish("done", "done later", "fails", **fields)
+    later(node, minutes=1)
+    first, second, third = topic.receive(max=3)
+    succeed(topic, first)
+    topic.publish(*range(3))
+    assert [end(topic, job + "?wait_ms=1") for job in jobs] == ["done", "in_flight", "in_flight"]
+    succeed(topic, second)
+    topic.settle("nack", third)
+    assert [end(topic, job + "?wait_ms=1") == "done" for job in jobs] == [True, True, False]
 
 
 def test_a_waiting_caller_never_takes_a_loss_for_a_success(node, ada):
@@ -295,6 +322,26 @@ def test_a_cancellation_leaves_a_finished_job_its_result(node, ada):
     assert (end(topic, job, "result"), end(topic, job, group="h")) == (("done", 1), "cancelled")
     call(topic, "POST", "/groups/g/seek", {"to": "end"})
     assert end(topic, job) == 404
+
+
+@pytest.mark.parametrize("method, path", [("POST", "/cancel"), ("DELETE", "?interrupt=true")])
+@pytest.mark.parametrize("fields", [{}, {"unique_id": "u"}])
+def test_a_cancellation_reaches_a_job_in_the_batch_of_a_much_older_message(ada, method, path, fields):
+    topic = Topic(ada)
+    for number in range(99):  # they share the budget of a search
+        call(topic, "PUT", f"/groups/other{number}", {})
+    topic.publish(*range(131))
+    oldest, *_ = [topic.take() for _ in range(131)]
+    topic.settle("release", oldest)
+    job, = topic.publish("job", **fields)
+    _, held = topic.receive(max=2)
+    call(topic, method, f"/messages/{job}{path}")
+    assert topic.settle("extend", held) == "cancelled"
+    if fields:
+        topic.publish("next", **fields)
+        assert topic.receive() == []
+    expect(ada.delete(f"{topic.path}/messages/{job}?force=true"), 204)
+    assert topic.settle("extend", held) == "gone"
 
 
 # ---- unique jobs ----

@@ -9,6 +9,7 @@ from rig.simulation.queue_model.jobs.views import Views, state_in
 from rig.simulation.queue_model.ledger import CLOCK_SLACK_S, Violation, require
 
 WAIT_S = 60
+GRACE_S = 10  # a request that waits finds a success for so long
 
 
 class Caller:
@@ -32,7 +33,7 @@ class Caller:
             raise Violation(f"caller: {job} is over, but its caller still waits")
         shown = state_in(self._response)
         require(shown["state"] in (*ENDS, MISSING), "caller", f"{job} is not finished: {shown}")
-        if job.end == "done" and self.asked_at + CLOCK_SLACK_S < job.ended_at:
+        if job.end == "done" and self.asked_at + CLOCK_SLACK_S < job.ended_at + GRACE_S:
             require(shown["state"] != MISSING, "caller", f"{job} has succeeded, but its caller got 404")
         if not job.is_erased:
             self.views.check_state(job, shown, self.asked_at)
