@@ -16,19 +16,24 @@ static enum err read_shard(struct procedure *p)
 
 static enum err find_group(struct procedure *p)
 {
-    const struct topic_sync *st = p->state;
+    struct topic_sync *st = p->state;
     struct rows *rows = procedure_rows(p, st->partition);
     struct topic topic;
+    struct topic_state state = {0};
+    struct bytes name;
     uint32_t gid;
     HINT(rows, PROBE_GROUP, .topic = st->handle->name, .group = st->group);
     enum err err = topic_find(rows, st->handle->name, &topic);
     if (err == OK) {
+        st->shards = (unsigned)topic.partitions;
+        TRY(topic_state_find(rows, (uint64_t)topic.tid, &state, &name));
         err = queue_group_find_gid(rows, (uint64_t)topic.tid, st->group, &gid);
     }
     if (err != ERR_NOT_FOUND) {
         procedure_goto(p, SYNC_READ_HOME);
         return err;
     }
+    st->needs_all = state.groups > 0 || st->start == GROUP_START_END;
     if (st->start == GROUP_START_UNNAMED) {
         topic_read_shards(p, st->handle);
     }
@@ -39,6 +44,9 @@ static enum err add_group(struct procedure *p)
 {
     const struct topic_sync *st = p->state;
     TRY(st->start == GROUP_START_UNNAMED ? group_start_check(p, st->handle, st->group) : OK);
+    for (unsigned shard = 1; shard < st->shards && st->needs_all; shard++) {
+        TRY(topic_require(p, st->handle, shard));
+    }
     struct control_ask *ask = arena_zalloc(p->arena, sizeof *ask);
     FIELD_SET(control_ask_fields, ask, struct control_ask, verb, CONTROL_CHANGE);
     FIELD_SET(control_ask_fields, ask, struct control_ask, group, st->group);
@@ -68,6 +76,7 @@ static enum err deliver(struct procedure *p)
     }
     while (++st->shard < st->shards) {
         const unsigned partition = topic_partition(p, st->handle, st->shard);
+        TRY(st->needs_all ? topic_require(p, st->handle, st->shard) : OK);
         if (follow_ups_are_pending(home, partition) && !topic_skips(p, st->handle, st->shard)) {
             procedure_deliver_follow_ups(p, st->handle->home, partition);
             procedure_goto(p, SYNC_DELIVER);

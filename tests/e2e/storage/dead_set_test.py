@@ -226,9 +226,9 @@ def test_a_topic_with_several_partitions_goes_on(outage):
     w = outage
     ids = [expect(w.ada.post(w.orders + "/messages", {"messages": [{"body": "outage"}]}), 201)["ids"][0]
            for _ in range(8)]
-    ask = {"max": 100, "start": "start"}
+    assert expect(w.ada.post(w.orders + "/groups/late/receive", {"start": "start"}), 503)["code"] == "no_quorum"
     received = [message["id"] for _ in range(PARTITIONS)
-                for message in ok(w.ada.post(w.orders + "/groups/late/receive", ask))["messages"]]
+                for message in ok(w.ada.post(w.orders + "/groups/g/receive", {"max": 100}))["messages"]]
     assert set(ids) <= set(received)
 
 

@@ -123,9 +123,9 @@ class WideTopic:
         return list(self.request(node, 200, "POST", f"/groups/{group}/receive", body)["messages"])
 
     def streams(self, node: Machine) -> bool:
-        """Whether a new group's subscription gets a message."""
+        """Whether the subscription of the node's own group gets a message."""
         with contextlib.closing(http.client.HTTPConnection(node.host, node.port, timeout=5)) as connection:
-            connection.request("GET", f"/v1{self.path}/groups/{node.name}/stream?start=start",
+            connection.request("GET", f"/v1{self.path}/groups/{node.name}/stream",
                                headers={"Authorization": f"Bearer {self.owner.token}"})
             with contextlib.suppress(TimeoutError):
                 return any(line.startswith(b"event: message") for line in connection.getresponse())
@@ -150,7 +150,14 @@ def dead_set_queue(stage: Stage) -> None:
     topic, first = WideTopic(outage), outage.nodes[0]
     backlog = {f"old{number}": topic.publish(first, f"old{number}") for number in range(40)}
     held = [message for _ in range(SHAPE.partitions) for message in topic.receive(first, "held")]
+    for group in "g", *(node.name for node in outage.nodes):
+        topic.request(first, 201, "PUT", f"/groups/{group}", {})
+    unread = WideTopic(outage)
     with outage.during():
+        topic.request(first, 503, "POST", "/groups/further/receive", {"start": "start"})
+        unread.request(first, 503, "POST", "/groups/g/receive", {"start": "end"})
+        unread.publish(first, "first")
+        check(unread.drain() == ["first"], "a topic's first group did not begin")
         expected = [body for body, partition in backlog.items() if partition in outage.live]
         used = set()
         for node, number in itertools.product(outage.nodes, range(8)):
