@@ -131,7 +131,11 @@ static enum err send_copy(struct queue *queue, struct queue_group *group, uint64
         METADATA_SET(&metadata, origin_topic, queue->name);
         METADATA_SET(&metadata, origin_group, group->name);
     }
-    FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
+    if (queue->ctx->known >= MOVED_SLIP_SINCE && metadata.origin_slip.len > 0) {
+        METADATA_SET(&metadata, has_died_again, true);
+    } else {
+        FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
+    }
     if (queue->ctx->known >= SLIP_RESUME_SINCE && message.destinations.len > 0) {
         METADATA_SET(&metadata, origin_slip, message.destinations);
     }

@@ -313,7 +313,10 @@ enum err message_move_arrive(struct command_context *ctx, struct queue_message *
     if (metadata.resumes_slip) {
         message->destinations = metadata.origin_slip;
     }
-    FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
+    if (metadata.resumes_slip || !metadata.has_died_again) {
+        FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
+        FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, has_died_again);
+    }
     FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, resumes_slip);
     message->headers = message_headers_with(message->headers, &metadata, ctx->arena);
     message->published_at = ctx->now_ms;
@@ -328,7 +331,8 @@ enum err message_move_come_back(struct queue *queue, struct queue_message messag
     TRY(load(queue, &history));
     message.destinations = BYTES_NONE;
     message_metadata_read(&message, &metadata);
-    if (metadata.resumes_slip && metadata.origin_topic.len == 0) { /* no dead letter, so its slip was in force here */
+    const bool is_dead_letter = metadata.origin_topic.len > 0 || metadata.has_died_again;
+    if (metadata.resumes_slip && !is_dead_letter) { /* its slip was in force here */
         message.destinations = metadata.origin_slip;
         FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, origin_slip);
         FIELD_CLEAR(message_metadata_fields, &metadata, struct message_metadata, resumes_slip);

@@ -44,7 +44,8 @@ struct bytes move_back_address(const struct queue *queue, struct bytes to, bool 
     if (keeps_all_slips && message->destinations.len > 0) {
         METADATA_SET(&metadata, origin_slip, message->destinations);
     }
-    if ((keeps_all_slips || (returns && resumes_slips)) && metadata.origin_slip.len > 0) {
+    const bool resumes = keeps_all_slips ? !(returns && metadata.has_died_again) : returns && resumes_slips;
+    if (resumes && metadata.origin_slip.len > 0) {
         METADATA_SET(&metadata, resumes_slip, true);
     }
     message->headers = message_headers_with(message->headers, &metadata, queue->ctx->arena);

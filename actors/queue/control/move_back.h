@@ -6,6 +6,7 @@
  * Its destinations wait in origin_slip, with their publisher, so an acknowledgement in the dead-letter topic forwards
  * nothing. A move restores them when the message arrives in the topic where it died, if it began with resumes_slips.
  * Since MOVED_SLIP_SINCE a move restores them in any topic, and carries those of other messages in the same way.
+ * But if the message has died again in a dead-letter topic, and only returns there, they keep waiting.
  *
  * Older dead letters have only their headers, which a publisher can forge. These count if only the owner may publish
  * to the dead-letter topic, and if the group still sends its dead letters there (claimed_via). */

@@ -196,6 +196,7 @@ static void describe_content(struct export_page *page, const struct queue_messag
     FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, producer);
     FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, origin_slip);
     FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, resumes_slip);
+    FIELD_CLEAR(message_metadata_fields, &out->metadata, struct message_metadata, has_died_again);
     if (out->metadata.set.has != 0) {
         OUT(metadata, out->metadata);
     }
@@ -207,17 +208,32 @@ static void describe_content(struct export_page *page, const struct queue_messag
     }
 }
 
-static enum err describe_slip(struct export_page *page, struct bytes destinations, struct exported_message *out)
+/* A message has destinations, or as a dead letter those that wait for a move, but never both. */
+static enum err describe_slip(struct export_page *page, const struct queue_message *message,
+                              struct exported_message *out)
 {
     struct routing_slip_publisher publisher;
+    struct message_metadata metadata;
     struct bytes *names;
     size_t len;
+    message_metadata_read(message, &metadata);
+    const struct bytes destinations = message->destinations.len > 0 ? message->destinations : metadata.origin_slip;
+    if (destinations.len == 0) {
+        return OK;
+    }
     TRY(routing_slip_read(destinations, page->p->arena, &publisher, &names, &len));
     field_strings_begin(&page->scratch, (uint32_t)len);
     for (size_t i = 0; i < len; i++) {
         field_strings_add(&page->scratch, names[i]);
     }
-    OUT(destinations, take_scratch(page));
+    if (message->destinations.len > 0) {
+        OUT(destinations, take_scratch(page));
+    } else {
+        OUT(origin_destinations, take_scratch(page));
+    }
+    if (metadata.has_died_again) {
+        OUT(has_died_again, true);
+    }
     out->publisher = publisher.account;
     return OK;
 }
@@ -249,7 +265,7 @@ static enum err add_message(struct export_page *page, const struct queue_message
         OUT(expires_at, deadline_date(page, message->expires_at));
     }
     describe_content(page, message, out);
-    TRY(message->destinations.len > 0 ? describe_slip(page, message->destinations, out) : OK);
+    TRY(describe_slip(page, message, out));
     TRY((message->flags & QUEUE_MESSAGE_UNIQUE) != 0 ? describe_unique(page, message->id, out) : OK);
     if (!id_is_none(out->publisher)) {
         OUT(publisher, out->publisher);

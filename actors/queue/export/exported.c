@@ -59,7 +59,11 @@ static const struct field metadata_fields[] = {
         FIELD_ENUM(15, exported_message, unique_mode, modes, 0),                                                       \
         FIELD_STRING(16, exported_message, order_digest, 12, 12, 0),                                                   \
         FIELD_OBJECT(17, exported_message, metadata, metadata_fields, 0),                                              \
-        FIELD_OBJECTS(18, exported_message, jobs, exported_job_fields, struct exported_job, 0, LIMIT_QUEUE_GROUPS, 0)
+        FIELD_OBJECTS(18, exported_message, jobs, exported_job_fields, struct exported_job, 0, LIMIT_QUEUE_GROUPS, 0), \
+        FIELD_LIST(20, exported_message, origin_destinations, 0, LIMIT_DESTINATIONS, 0),                               \
+    {                                                                                                                  \
+        FIELD_AT(TYPE_BOOL, 21, exported_message, has_died_again, 0), .since = MOVED_SLIP_SINCE                        \
+    }
 const struct field exported_message_fields[] = {MESSAGE_FIELDS, FIELDS_NAMED("ExportedMessage")};
 const struct field imported_message_fields[] = {MESSAGE_FIELDS,
                                                 FIELD_INT(19, exported_message, sequence, 1, INT64_MAX, FIELD_REQUIRED),

@@ -27,6 +27,8 @@ struct exported_message {
     int64_t sequence;  /* rises within an export, which numbers its messages */
     int64_t priority, lease_s, published_at, deliver_at, expires_at;
     struct message_metadata metadata;
+    struct bytes origin_destinations; /* of a dead letter: the names in metadata.origin_slip */
+    bool has_died_again;              /* as in the metadata */
 };
 
 /* An imported message also has `sequence`. */

@@ -1,5 +1,5 @@
-/* An export must carry every field of a message's metadata but the producer, whose key another cluster lacks,
- * and the slip of a dead letter, with which an importer could publish in the name of any account. */
+/* An export must carry every field of a message's metadata but the producer, whose key another cluster lacks.
+ * The slip of a dead letter has members of its own in the message. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,6 +16,7 @@ static void metadata_has_the_stored_fields(void **state)
     for (const struct field *stored = message_metadata_fields; stored->name != NULL; stored++) {
         if (stored->offset != offsetof(struct message_metadata, producer) &&
             stored->offset != offsetof(struct message_metadata, origin_slip) &&
+            stored->offset != offsetof(struct message_metadata, has_died_again) &&
             stored->offset != offsetof(struct message_metadata, resumes_slip)) {
             assert_int_equal(exported->offset, stored->offset);
             exported++;

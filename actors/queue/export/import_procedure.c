@@ -46,18 +46,22 @@ static enum err encode_message(struct procedure *p, size_t at, const struct expo
     struct queue_message_in content = {.body = in->body,
                                        .encoding = in->encoding,
                                        .key = in->key,
-                                       .destinations = in->destinations,
+                                       .destinations =
+                                           HAS(origin_destinations) ? in->origin_destinations : in->destinations,
                                        .attributes = in->metadata.attributes,
                                        .tenant = in->metadata.tenant,
                                        .lease_s = (uint32_t)in->lease_s};
     struct encoded_message encoded;
     struct publish_head head;
+    struct message_metadata metadata = in->metadata;
+    if (HAS(origin_destinations) && HAS(destinations)) {
+        return refuse(p, at, "origin_destinations", "conflict", "A message cannot have both kinds of destinations");
+    }
     if (HAS(priority)) {
         NEW_MESSAGE_SET(&content, priority, in->priority);
     }
     TRY(message_encode(p, &encoder, &content, &encoded));
     CHECK(publish_next(&encoded.item, &head, out));
-    out->headers = message_headers_with(in->headers, &in->metadata, p->arena);
     out->published_date = in->published_at;
     out->available_at = in->deliver_at;
     out->expires_at = in->expires_at;
@@ -65,6 +69,14 @@ static enum err encode_message(struct procedure *p, size_t at, const struct expo
         const struct caller publisher = {.account = in->publisher, .role = ROLE_ADMIN};
         out->destinations = routing_slip_sign(out->destinations, &publisher, p->arena);
     }
+    if (HAS(origin_destinations) && out->destinations.len > 0) {
+        METADATA_SET(&metadata, origin_slip, out->destinations);
+        out->destinations = BYTES_NONE;
+        if (in->has_died_again) {
+            METADATA_SET(&metadata, has_died_again, true);
+        }
+    }
+    out->headers = message_headers_with(in->headers, &metadata, p->arena);
     return decode_digest(p, at, "order_digest", in->order_digest, &out->key_hash, sizeof out->key_hash);
 }
 

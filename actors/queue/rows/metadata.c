@@ -25,10 +25,11 @@ const struct field message_metadata_fields[] = {
     {FIELD_AT(TYPE_INT, 20, message_metadata, earlier_attempts, 0), .max = INT64_MAX, .since = SQS_DELIVERY_SINCE},
     {FIELD_AT(TYPE_INT, 40, message_metadata, max_attempts, 0), .max = LIMIT_ATTEMPTS, .since = JOB_OPTIONS_SINCE},
     {FIELD_AT(TYPE_INT, 41, message_metadata, max_delay_ms, 0), .max = LIMIT_DELAY_MS, .since = JOB_OPTIONS_SINCE},
-    /* An export leaves out these last ones. */
+    /* The metadata of an export lacks these last ones. */
     {FIELD_AT(TYPE_ID, 30, message_metadata, producer, FIELD_HIDDEN), .since = JOB_ENDS_SINCE},
     {FIELD_AT(TYPE_BYTES, 13, message_metadata, origin_slip, FIELD_HIDDEN), .since = SLIP_RESUME_SINCE},
     {FIELD_AT(TYPE_BOOL, 14, message_metadata, resumes_slip, FIELD_HIDDEN), .since = SLIP_RESUME_SINCE},
+    {FIELD_AT(TYPE_BOOL, 15, message_metadata, has_died_again, FIELD_HIDDEN), .since = MOVED_SLIP_SINCE},
     FIELDS_END};
 
 /* ---- attributes ---- */

@@ -38,6 +38,7 @@ struct message_metadata {
     struct bytes origin_group, only_group, claimed_via; /* move_back.h */
     struct bytes origin_slip;                           /* its destinations when it died */
     bool resumes_slip;                                  /* on its way back: it gets them again */
+    bool has_died_again;                                /* origin_slip was waiting when it died last */
     int64_t max_attempts;                               /* 0: the topic's */
     int64_t max_delay_ms;                               /* debounce.h */
     struct id producer; /* with result_retention_ms: the API key that published it, or else the account */

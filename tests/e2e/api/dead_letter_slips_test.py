@@ -2,6 +2,7 @@
 import pytest
 
 from harness import wait
+from harness.cli import operate
 from harness.client import ok
 from harness.hooks import settle
 from shared_fixtures import node_fixture
@@ -29,10 +30,27 @@ class Pipeline:
         assert topic.settle(verb, topic.take(group=group), group) == "ok"
         settle(self.node)
 
-    def move(self, status="completed", **body):
-        ok(self.owner.post(self.dead.path + "/moves", {"group": "g", **body}))
-        wait(f"the move is {status}", lambda: self.dead.get("/moves")["moves"][0]["status"] == status)
+    def move(self, status="completed", source=None, **body):
+        source = source or self.dead
+        ok(self.owner.post(source.path + "/moves", {"group": "g", **body}))
+        wait(f"the move is {status}", lambda: source.get("/moves")["moves"][0]["status"] == status)
         settle(self.node)
+
+    def kill_twice(self):
+        """Returns the topic that then has the job."""
+        last = Topic(self.owner)
+        ok(self.owner.put(self.dead.path + "/groups/g", {"dead_letter_topic": last.name}))
+        self.publish()
+        self.end(self.first, "fail")
+        self.end(self.dead, "fail")
+        return last
+
+    def export_and_import(self, topic):
+        holder = getattr(self.node, "holder", self.node)
+        path = f"{holder.dir}/{topic.name}.topic"
+        operate(holder, "topics", "export", topic.name, path)
+        ok(self.owner.delete(topic.path))
+        operate(holder, "topics", "import", path, topic.name)
 
 
 @pytest.mark.parametrize("partitions", [1, 2])
@@ -70,6 +88,45 @@ def test_the_slip_has_its_publishers_permissions(node, ada):
     line.end(line.first)
     letter, = wait("it comes back", lambda: line.first.get("/groups/g/dead-letters")["items"])
     assert "may not publish" in letter["last_error"] and line.second.receive() == []
+
+
+@pytest.mark.parametrize("is_exported", [False, True])
+@pytest.mark.parametrize("returns_first", [False, True])
+def test_a_second_death_keeps_the_slip(node, ada, is_exported, returns_first):
+    line, full = Pipeline(node, ada), Topic(ada, max_messages=1)
+    full.publish("fills it")
+    source = line.kill_twice()
+    if is_exported:
+        line.export_and_import(source)
+    if returns_first:
+        line.move(source=source)
+        source = line.dead
+        line.move("failed", to=full.name)
+        ok(ada.put(source.path + "/groups/audit", {}))
+        for job in source.receive("audit", max=9):
+            source.settle("ack", job, "audit")
+        settle(node)
+    assert line.second.receive() == []
+    line.move(source=source, to=line.first.name)
+    line.end(line.first)
+    line.end(line.second)
+    assert [job["body"] for job in line.third.receive(max=9)] == ["job"]
+
+
+@pytest.mark.parametrize("may_publish", [True, False])
+def test_an_export_keeps_a_dead_letters_slip_and_its_publisher(node, ada, may_publish):
+    name = f"publisher{may_publish:d}"
+    publisher, line = node.signup(name), Pipeline(node, ada, publish=["*"])
+    ok(ada.patch(line.second.path, {"publish": [name] if may_publish else []}))
+    line.publish(by=publisher)
+    line.end(line.first, "fail")
+    line.export_and_import(line.dead)
+    line.end(line.dead, group="audit")
+    assert line.second.receive() == []
+    ok(ada.put(line.dead.path + "/groups/g", {}))
+    line.move()
+    line.end(line.first)
+    assert len(line.second.receive()) == may_publish
 
 
 def publish_for_a_move(line, has_died):
