@@ -215,8 +215,8 @@ bool settle_next(struct bytes *rest, struct settle_one *out, struct bytes *out_i
 
 /* The delayed message with this id was cancelled: its dedup_id, if any, can be used again. */
 enum err queue_release_dedup_id(struct queue *queue, uint64_t id) MUST_USE;
-/* The same for all messages so far. */
-enum err queue_release_dedup_ids(struct queue *queue) MUST_USE;
+/* The same for all messages with ids before `end`. */
+enum err queue_release_dedup_ids(struct queue *queue, uint64_t end) MUST_USE;
 /* Stores a message that has its id until available_at. The caller may cancel it. */
 enum err queue_put_delayed(struct queue *queue, const struct caller *caller,
                            const struct queue_message *message) MUST_USE;
@@ -343,6 +343,7 @@ struct queue_group_ask {
     struct bytes group;
     int64_t verb, at;
     int64_t if_published; /* erase_condition.h */
+    struct bytes ends;    /* likewise */
 };
 extern const struct field queue_group_ask_fields[];
 enum err queue_group_reduce(struct command_context *ctx, const void *in, struct reply *reply);

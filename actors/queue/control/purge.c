@@ -143,12 +143,15 @@ static enum err end_leases(struct queue *queue, struct purge_step *step)
     return err == ERR_NOT_FOUND ? OK : err;
 }
 
+static enum err begin_before(struct queue *queue, struct purge_step *step, uint64_t end)
+{
+    STEP_SET(end, end);
+    return queue_release_dedup_ids(queue, end);
+}
+
 static enum err purge_some(struct queue *queue, struct purge_step *step)
 {
-    if (step->end == 0) {
-        STEP_SET(end, queue->state.next);
-        TRY(queue_release_dedup_ids(queue));
-    }
+    TRY(step->end == 0 ? begin_before(queue, step, queue->state.next) : OK);
     TRY(erase_delayed(queue, step));
     TRY(erase_available(queue, step));
     TRY(erase_returned(queue, step));
@@ -203,6 +206,7 @@ const struct field purge_request_fields[] = {
     FIELD_STRING(3, purge_request, group, 0, LIMIT_TOPIC_BYTES, 0),
     FIELD_BLOB(4, purge_request, tenant, LIMIT_TENANT_BYTES),
     {FIELD_AT(TYPE_INT, 5, purge_request, if_published, 0), .max = INT64_MAX, .since = CONDITIONS_SINCE},
+    {FIELD_AT(TYPE_BYTES, 6, purge_request, ends, 0), .since = CONDITIONS_SINCE},
     FIELDS_END};
 const struct field purge_progress_fields[] = {
     FIELD_INT(1, purge_progress, id, 0, INT64_MAX, 0), FIELD_INT(2, purge_progress, count, 0, INT64_MAX, 0),
@@ -253,6 +257,8 @@ enum err purge_begin(struct queue *queue, const struct purge_request *request, s
     }
     if (request->tenant.len > 0) {
         FIELD_SET(purge_step_fields, &step, struct purge_step, only, (struct tenant_purge){.tenant = request->tenant});
+    } else {
+        TRY(begin_before(queue, &step, queue_counted_end(queue, request->ends)));
     }
     TRY(run_step(queue, &step));
     report(request->id, &step, out);

@@ -29,6 +29,7 @@ struct purge_request {
     struct bytes group;   /* as in struct purge_in */
     struct bytes tenant;  /* only its messages. The command goes to its partition, and to no other */
     int64_t if_published; /* erase_condition.h */
+    struct bytes ends;    /* likewise */
 };
 /* Of one partition. */
 struct purge_progress {

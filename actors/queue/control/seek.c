@@ -1,6 +1,8 @@
 /* The reducer that seeks a group. */
 #include "actors/queue/control/seek.h"
 
+#include <sys/param.h>
+
 #include "actors/features.h"
 #include "actors/queue/control/control.h"
 #include "actors/queue/copies/copy.h"
@@ -90,14 +92,20 @@ static enum err begin_anew(struct queue *queue, struct queue_group *old, uint64_
 static enum err find_position(struct queue *queue, const struct queue_group_ask *in, uint64_t *out_number,
                               uint64_t *out_passed)
 {
+    const uint64_t end = queue_counted_end(queue, in->ends);
     if (in->verb == QUEUE_GROUP_SEEK_TIME) {
         if (!queue->topic.retain_acked) { /* there are gaps: nobody knows how many are left */
             return context_limit(queue->ctx, ERR_CONFLICT, "A seek to a time needs a topic with retain_acked");
         }
         TRY(find_time(queue, in->at, out_number));
+        *out_number = MIN(*out_number, end);
         return passed_before(queue, *out_number, out_passed);
     }
     const bool is_end = in->verb == QUEUE_GROUP_SEEK_END;
+    if (is_end && end < queue->state.next) {
+        *out_number = end;
+        return passed_before(queue, end, out_passed);
+    }
     *out_number = is_end ? queue->state.next : queue->state.first;
     *out_passed = queue->state.available - (is_end ? 0 : queue->state.retained);
     return OK;

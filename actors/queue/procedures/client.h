@@ -28,6 +28,7 @@ struct client {
     struct queue_group_ask ask;
     struct topic_sync sync;
     struct topic_deletion deletion;
+    enum err seal_refusal;
     int64_t count, left;
     struct topic_out out;
     uint64_t at;     /* where a list goes on */

@@ -5,6 +5,7 @@
 #include "actors/hint.h"
 #include "actors/queue/procedures/client.h"
 #include "actors/window.h"
+#include "node/base/endian.h"
 
 void erase_condition_read(struct procedure *p, enum erase_total total, int64_t value)
 {
@@ -16,7 +17,7 @@ void erase_condition_read(struct procedure *p, enum erase_total total, int64_t v
 }
 
 /* Errors: ERR_NOT_FOUND. */
-static enum err find_share(struct procedure *p, struct rows *rows, int64_t *out)
+static enum err find_share(struct procedure *p, struct rows *rows, int64_t *out, uint64_t *out_end)
 {
     const struct client *st = p->state;
     const struct bytes group =
@@ -31,6 +32,7 @@ static enum err find_share(struct procedure *p, struct rows *rows, int64_t *out)
     if (st->condition.total == ERASE_IF_PUBLISHED) {
         TRY(topic_state_find(rows, (uint64_t)topic.tid, &counts, &name));
         *out = (int64_t)counts.published;
+        *out_end = counts.next;
         return OK;
     }
     TRY(queue_group_find_gid(rows, (uint64_t)topic.tid, group, &gid));
@@ -48,9 +50,13 @@ enum err erase_condition_check(struct procedure *p)
         return OK;
     }
     st->condition.shares = arena_zalloc(p->arena, st->handle.shards * sizeof *st->condition.shares);
+    uint8_t *ends = arena_alloc(p->arena, st->handle.shards * sizeof(uint64_t));
+    st->condition.ends = bytes_of(ends, st->handle.shards > 1 ? st->handle.shards * sizeof(uint64_t) : 0);
     for (unsigned shard = 0; shard < st->handle.shards; shard++) {
-        enum err err = find_share(p, procedure_rows(p, client_partition(p, shard)), &st->condition.shares[shard]);
+        uint64_t end = 1; /* the first number of a topic that has yet to arrive there */
+        enum err err = find_share(p, procedure_rows(p, client_partition(p, shard)), &st->condition.shares[shard], &end);
         TRY(err == ERR_NOT_FOUND ? OK : err);
+        put_be(ends + shard * sizeof end, sizeof end, end);
         sum += st->condition.shares[shard];
         exists |= err == OK;
     }
@@ -70,10 +76,4 @@ bool erase_condition_of_shard(const struct procedure *p, unsigned shard, int64_t
     }
     *out = st->condition.shares[shard];
     return true;
-}
-
-bool erase_condition_of_topic(const struct procedure *p, int64_t *out)
-{
-    const struct client *st = p->state;
-    return st->handle.shards == 1 && erase_condition_of_shard(p, 0, out);
 }

@@ -6,8 +6,10 @@
  * request arrived is never erased uncounted.
  *
  * A command that erases in one partition also carries that partition's share of the total, and its reducer compares
- * it. So a job that arrives meanwhile is safe too. A command that the home copies to other partitions (copies/copy.h)
- * cannot do that: they must all apply it, or none. */
+ * it. So a job that arrives meanwhile is safe too. But no other partition can refuse a command that the home copies
+ * there (copies/copy.h). So a purge or a seek carries the `ends` that the partitions had at the check, and spares later
+ * messages. A topic's deletion first seals each partition (withdrawal.h), with its share. To a group that is deleted, a
+ * later message is like one that came after the deletion. */
 #ifndef BELFRY_ACTORS_QUEUE_ERASE_CONDITION_H
 #define BELFRY_ACTORS_QUEUE_ERASE_CONDITION_H
 
@@ -17,7 +19,8 @@ enum erase_total { ERASE_ALWAYS, ERASE_IF_PUBLISHED, ERASE_IF_DIED };
 struct erase_condition {
     enum erase_total total;
     int64_t value;
-    int64_t *shares; /* by shard, once it is checked */
+    int64_t *shares;   /* by shard, once it is checked */
+    struct bytes ends; /* for queue_counted_end, once it is checked; empty with one partition */
 };
 
 /* Both need a struct client with its topic as the state. The first keeps the condition, and ends its step. */
@@ -29,7 +32,5 @@ void erase_condition_read(struct procedure *p, enum erase_total total, int64_t v
 enum err erase_condition_check(struct procedure *p) MUST_USE;
 /* After that: whether a command that erases only in this shard carries a condition, and its value. */
 bool erase_condition_of_shard(const struct procedure *p, unsigned shard, int64_t *out);
-/* The same for a command that erases in all shards. */
-bool erase_condition_of_topic(const struct procedure *p, int64_t *out);
 
 #endif

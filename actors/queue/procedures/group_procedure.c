@@ -132,8 +132,9 @@ static enum err begin(struct procedure *p, enum queue_group_verb verb, int64_t a
     int64_t published;
     TRY(client_require_all(p, st->handle.shards));
     TRY(erase_condition_check(p));
-    if (erase_condition_of_topic(p, &published)) {
+    if (erase_condition_of_shard(p, 0, &published)) {
         ASK(if_published, published);
+        ASK(ends, st->condition.ends);
     }
     ASK(group, in->group);
     ASK(verb, (int64_t)verb);

@@ -14,6 +14,7 @@
 #include "actors/queue/procedures/control_procedure.h"
 #include "actors/queue/procedures/growth.h"
 #include "actors/queue/procedures/tenant_redrive.h"
+#include "actors/queue/reducers/manage.h"
 #include "actors/queue/reducers/ownership.h"
 #include "actors/shared/quota.h"
 #include "actors/shared/unknown_user.h"
@@ -441,7 +442,7 @@ static enum err delete_check(struct procedure *p)
     struct client *st = p->state;
     int64_t published;
     TRY(erase_condition_check(p));
-    if (erase_condition_of_topic(p, &published)) {
+    if (erase_condition_of_shard(p, 0, &published)) {
         FIELD_SET(topic_deletion_fields, &st->deletion, struct topic_deletion, if_published, published);
     }
     for (unsigned shard = 0; shard < st->handle.shards && withdraws_wide_topic(p); shard++) {
@@ -468,13 +469,18 @@ static void send_seal(struct procedure *p, bool is_sealed)
     const struct client *st = p->state;
     struct withdrawal_seal *in = arena_zalloc(p->arena, sizeof *in);
     FIELD_SET(withdrawal_seal_fields, in, struct withdrawal_seal, is_sealed, is_sealed);
+    int64_t published;
+    if (is_sealed && erase_condition_of_shard(p, st->shard, &published)) {
+        FIELD_SET(withdrawal_seal_fields, in, struct withdrawal_seal, if_published, published);
+    }
     procedure_command(p, KIND_QUEUE, QUEUE_DO_SEAL, client_address(p, st->shard), in, false);
 }
 
 static enum err delete_seal(struct procedure *p)
 {
     struct client *st = p->state;
-    if (withdraws_wide_topic(p) && st->shard < st->handle.shards) {
+    const bool has_wide_condition = st->handle.shards > 1 && st->deletion.set.has != 0;
+    if ((withdraws_wide_topic(p) || has_wide_condition) && st->shard < st->handle.shards) {
         send_seal(p, true);
     } else {
         procedure_goto(p, DELETE_SEND);
@@ -490,7 +496,8 @@ static enum err delete_sealed(struct procedure *p)
         procedure_goto(p, DELETE_SEAL);
         return OK;
     }
-    return p->err == ERR_FORBIDDEN && st->shard > 0 ? OK : p->err;
+    st->seal_refusal = p->err;
+    return (p->err == ERR_FORBIDDEN || p->err == ERR_PRECONDITION_FAILED) && st->shard > 0 ? OK : p->err;
 }
 
 /* It ignores failures: such a seal expires. */
@@ -498,7 +505,8 @@ static enum err delete_unseal(struct procedure *p)
 {
     struct client *st = p->state;
     if (st->shard == 0) {
-        return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
+        return reply_limit(p->reply, p->arena, st->seal_refusal, "%s",
+                           st->seal_refusal == ERR_FORBIDDEN ? TOPIC_GIFT_IN_USE : PUBLISHED_MEANWHILE);
     }
     st->shard--;
     send_seal(p, false);

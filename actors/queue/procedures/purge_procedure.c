@@ -68,8 +68,9 @@ static enum err begin(struct procedure *p)
     if (in->tenant.len > 0) {
         return begin_for_tenant(p);
     }
-    if (erase_condition_of_topic(p, &published)) {
+    if (erase_condition_of_shard(p, 0, &published)) {
         REQUEST_SET(if_published, published);
+        REQUEST_SET(ends, st->client.condition.ends);
     }
     TRY(client_require_all(p, st->client.handle.shards));
     if (in->group.len > 0) {

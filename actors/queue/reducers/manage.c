@@ -54,6 +54,7 @@ const struct field queue_group_ask_fields[] = {
     FIELD_INT(2, queue_group_ask, verb, QUEUE_GROUP_END, QUEUE_GROUP_PAUSE, 0),
     FIELD_TIME(3, queue_group_ask, at, 0),
     {FIELD_AT(TYPE_INT, 4, queue_group_ask, if_published, 0), .max = INT64_MAX, .since = CONDITIONS_SINCE},
+    {FIELD_AT(TYPE_BYTES, 5, queue_group_ask, ends, 0), .since = CONDITIONS_SINCE},
     FIELDS_END};
 
 /* ---- settings ---- */
@@ -356,7 +357,19 @@ enum err queue_check_published(const struct queue *queue, int64_t published)
     if ((uint64_t)published == queue->state.published) {
         return OK;
     }
-    return context_limit(queue->ctx, ERR_PRECONDITION_FAILED, "A message was published meanwhile: count again");
+    return context_limit(queue->ctx, ERR_PRECONDITION_FAILED, PUBLISHED_MEANWHILE);
+}
+
+uint64_t queue_counted_end(const struct queue *queue, struct bytes ends)
+{
+    const struct command_context *ctx = queue->ctx;
+    if (ends.len == 0) {
+        return queue->state.next;
+    }
+    const unsigned home = partition_of_name(queue->name, ctx->partitions);
+    const size_t at = partition_shard(home, ctx->partition, ctx->partitions) * sizeof(uint64_t);
+    const bool is_bounded = at > 0 && at + sizeof(uint64_t) <= ends.len; /* the home has checked the condition */
+    return is_bounded ? MIN(MAX(key_read_u64(ends.ptr + at), 1), queue->state.next) : queue->state.next;
 }
 
 enum err delete_topic_reduce(struct command_context *ctx, const void *raw, struct reply *reply)

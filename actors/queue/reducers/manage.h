@@ -13,7 +13,11 @@ enum err topic_erase(struct queue *queue) MUST_USE;
 enum err queue_group_act(struct queue *queue, struct queue_group *group, const struct queue_group_ask *in) MUST_USE;
 /* `if_published` of erase_condition.h, in a command that has written nothing yet. Errors: ERR_PRECONDITION_FAILED. */
 enum err queue_check_published(const struct queue *queue, int64_t published) MUST_USE;
+#define PUBLISHED_MEANWHILE "A message was published meanwhile: count again"
 #define QUEUE_CHECK_PUBLISHED(queue, fields, in, type) \
     (FIELD_HAS(fields, in, type, if_published) ? queue_check_published(queue, (in)->if_published) : OK)
+/* The number before which a purge or a seek applies in this shard. `ends` has a big-endian one for each shard, or is
+ * empty for all messages. */
+uint64_t queue_counted_end(const struct queue *queue, struct bytes ends);
 
 #endif

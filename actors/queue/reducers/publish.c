@@ -117,9 +117,9 @@ enum err queue_release_dedup_id(struct queue *queue, uint64_t id)
     return release_dedups(queue, id, id);
 }
 
-enum err queue_release_dedup_ids(struct queue *queue)
+enum err queue_release_dedup_ids(struct queue *queue, uint64_t end)
 {
-    return release_dedups(queue, PURGED, queue->state.next - 1);
+    return release_dedups(queue, PURGED, end - 1);
 }
 
 /* ---- what a request needs of the topic ---- */

@@ -57,13 +57,14 @@ def test_a_later_death_refuses_the_deletion_of_dead_letters(owner, partitions):
 
 
 @pytest.mark.parametrize(("partitions", "rest", "body"), [
-    (1, "/purge", None), (3, "/purge-tenant", {"tenant": "acme"}), (1, "/groups/g/seek", {"to": "end"})])
+    (1, "/purge", None), (3, "/purge-tenant", {"tenant": "acme"}), (1, "/groups/g/seek", {"to": "end"}),
+    (3, "/purge", None), (3, "/groups/g/seek", {"to": "end"})])
 def test_a_concurrent_publish_is_never_erased(node, owner, partitions, rest, body):
     topic, producer = Topic(owner, partitions=partitions), node.client(owner.token)
     expect(owner.put(topic.path + "/groups/g", {}), 201)
     with futures.ThreadPoolExecutor(1) as pool:
         for seen in range(60):
-            publish = pool.submit(topic.publish, "later", by=producer, tenant="acme")
+            publish = pool.submit(topic.publish, "later", by=producer, tenant="acme" if "tenant" in rest else str(seen))
             assert owner.post(f"{topic.path}{rest}?if_published={seen}", body).status in (200, 204, 412)
             publish.result()
             assert topic.get("/groups/g")["depth"] == 1

@@ -11,7 +11,7 @@ from harness.client import expect, ok
 from harness.cuts import Cutter
 from harness.gateway import GatewayNode
 from harness.hooks import advance, settle
-from topics import HOUR_MS
+from topics import HOUR_MS, Topic
 from wide_topics import COUNT, WideTopic
 
 pytestmark = pytest.mark.real_time("it preloads a library that interrupts requests")
@@ -75,6 +75,21 @@ def test_a_trim_spares_a_group_that_only_the_home_has_yet(gateway, ada):
     with stalled(gateway, ada, "PUT", topic.group, {}):
         assert ok(ada.post(topic.path + "/trim"))["count"] == 0
     assert topic.drain() == COUNT
+
+
+@pytest.mark.parametrize(("method", "rest", "body", "status"), [
+    ("DELETE", "", None, 412), ("POST", "/purge", None, 200), ("POST", "/groups/g/seek", {"to": "end"}, 204)])
+def test_a_condition_spares_a_job_that_overtakes_it_in_another_partition(gateway, ada, method, rest, body, status):
+    topic = Topic(ada, partitions=4)
+    ok(ada.put(topic.path + "/groups/g", {}))
+    keys = {int(topic.publish("counted", key=key)[0].split("-")[0]): key for key in "abcdefgh"}
+    with stalled(gateway, ada, method, f"{topic.path}{rest}?if_published=8", body) as erased:
+        home = gateway.cutter.commands()[0].partition
+        later, = topic.publish("later", key=next(key for partition, key in keys.items() if partition != home))
+    expect(erased.result(), status)
+    assert (topic.get("/groups/g")["depth"], topic.get(f"/messages/{later}")["body"]) == (1 if rest else 9, "later")
+    for key in keys.values():
+        topic.publish("no seal is left", key=key)
 
 
 @pytest.mark.parametrize("partitions", [1, 4])
