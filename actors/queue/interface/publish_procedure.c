@@ -187,11 +187,10 @@ static bool lacks_storage(const struct procedure *p)
     return (p->err == ERR_LIMIT_REACHED || p->err == ERR_DISK_FULL) && p->reply->detail != NULL;
 }
 
-/* A request that could never fit is too large, so that clients do not retry it. */
-static enum err check_could_fit(struct procedure *p)
+/* Of all messages for the present shard, duplicates included. */
+static size_t sent_bytes(const struct procedure *p)
 {
     const struct queue_publish *st = p->state;
-    const struct topic *topic = &st->request.handle->topic;
     const unsigned partition = topic_partition(p, st->request.handle, st->shard);
     size_t bytes = 0;
     for (size_t i = 0; i < st->len; i++) {
@@ -199,6 +198,12 @@ static enum err check_could_fit(struct procedure *p)
                      ? publish_long_bytes(st->messages[i].item) - sizeof(struct publish_head)
                      : 0;
     }
+    return bytes;
+}
+
+/* A request that could never fit is too large, so that clients do not retry it. */
+static enum err check_could_fit(struct procedure *p, const struct topic *topic, size_t bytes)
+{
     if (topic->max_bytes > 0 && bytes > (size_t)topic->max_bytes) {
         return reply_limit(p->reply, p->arena, ERR_TOO_LARGE,
                            "The messages take %zu bytes, but the topic's max_bytes is %lld: send less, or raise it",
@@ -214,14 +219,15 @@ static enum err publish_refuse(struct procedure *p)
     const struct topic *topic = &st->request.handle->topic;
     const struct bytes refusal = buf_bytes(&p->answer.body);
     struct room_holder holder;
-    TRY(p->err == ERR_TOPIC_FULL ? check_could_fit(p) : OK);
     if (p->err == ERR_TOPIC_FULL && room_holder_read(refusal, &holder)) {
+        TRY(check_could_fit(p, topic, (size_t)holder.needed_bytes));
         return room_refuse_full_topic(p, topic, &holder);
     }
     if ((p->err == ERR_TOPIC_FULL || p->err == ERR_LIMIT_REACHED) && refusal.len > 0) {
         return reply_limit(p->reply, p->arena, p->err, "%.*s", (int)refusal.len, (const char *)refusal.ptr);
     }
     if (p->err == ERR_TOPIC_FULL) { /* before KEEP_SINCE */
+        TRY(check_could_fit(p, topic, sent_bytes(p)));
         return reply_limit(p->reply, p->arena, p->err,
                            "The topic is full: consume some, or raise max_messages or max_bytes");
     }

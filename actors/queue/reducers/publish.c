@@ -137,11 +137,13 @@ struct planned {
     bool is_stored, is_latest;
     size_t replaced_bytes; /* of the message from before the request whose place it takes */
     size_t added_bytes;    /* its share of the need */
+    size_t bytes;
 };
 
 struct need {
     struct room_need room;
-    struct map planned; /* while the need is counted */
+    uint64_t stored_bytes; /* the whole size of the messages that will be stored */
+    struct map planned;    /* while the need is counted */
     struct unique_cache uniques;
     struct successor_cache successors;
     struct tenant_allowances tenants;
@@ -218,6 +220,7 @@ static enum err count_message(struct queue *queue, struct need *need, const stru
         replaces = true;
         old.bytes = planned->replaced_bytes;
         need->room.bytes -= planned->added_bytes;
+        need->stored_bytes -= planned->bytes;
     }
     if (UNLIKELY(tenant_backlog_may_be_bounded(queue, message)) && !replaces && !queue->ignores_tenant_limits) {
         TRY(tenant_backlog_admit(queue, &need->tenants, message));
@@ -225,9 +228,10 @@ static enum err count_message(struct queue *queue, struct need *need, const stru
     const size_t added_bytes = head->len > old.bytes ? head->len - old.bytes : 0;
     need->room.count += !replaces;
     need->room.bytes += added_bytes;
+    need->stored_bytes += head->len;
     need->room.has_unique_ids |= is_unique(message);
     if (planned != NULL) {
-        *planned = (struct planned){planned->identity, true, latest, old.bytes, added_bytes};
+        *planned = (struct planned){planned->identity, true, latest, old.bytes, added_bytes, head->len};
     }
     return message->lease_s > 0 ? OK : count_priority(queue, need, message->priority); /* a job's gives way */
 }
@@ -239,6 +243,7 @@ static enum err count_need(struct queue *queue, struct bytes rest, struct need *
     struct queue_message message;
     enum err err = OK;
     need->room = (struct room_need){0};
+    need->stored_bytes = 0;
     need->uniques.len = need->successors.len = need->tenants.len = need->priorities_len = 0;
     map_init(&need->planned, has_identity);
     while (err == OK && publish_next(&rest, &head, &message)) {
@@ -400,7 +405,7 @@ enum err publish_messages(struct queue *queue, const struct caller *caller, stru
     }
     const enum err room = queue_make_room(queue, need.room, out);
     if (UNLIKELY(room == ERR_TOPIC_FULL) && queue->may_defer && queue->ctx->known >= KEEP_SINCE) {
-        TRY(room_holder_report(queue));
+        TRY(room_holder_report(queue, need.stored_bytes));
     }
     TRY(room == ERR_TOPIC_FULL && queue->ignores_size_limits ? OK : room);
     while (publish_next(&all, &head, &message)) {

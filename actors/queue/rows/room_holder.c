@@ -3,13 +3,11 @@
 
 #include <sys/param.h>
 
-const struct field room_holder_fields[] = {FIELD_BLOB(1, room_holder, group, LIMIT_TOPIC_BYTES),
-                                           FIELD_INT(2, room_holder, jobs, 0, INT64_MAX, 0),
-                                           FIELD_INT(3, room_holder, dead, 0, INT64_MAX, 0),
-                                           FIELD_INT(4, room_holder, undeliverable, 0, INT64_MAX, 0),
-                                           FIELD_INT(5, room_holder, delayed, 0, INT64_MAX, 0),
-                                           FIELD_INT(6, room_holder, groups, 0, INT64_MAX, 0),
-                                           FIELDS_END};
+const struct field room_holder_fields[] = {
+    FIELD_BLOB(1, room_holder, group, LIMIT_TOPIC_BYTES),     FIELD_INT(2, room_holder, jobs, 0, INT64_MAX, 0),
+    FIELD_INT(3, room_holder, dead, 0, INT64_MAX, 0),         FIELD_INT(4, room_holder, undeliverable, 0, INT64_MAX, 0),
+    FIELD_INT(5, room_holder, delayed, 0, INT64_MAX, 0),      FIELD_INT(6, room_holder, groups, 0, INT64_MAX, 0),
+    FIELD_INT(7, room_holder, needed_bytes, 0, INT64_MAX, 0), FIELDS_END};
 #define SET(member, value) FIELD_SET(room_holder_fields, holder, struct room_holder, member, value)
 
 static void begin(struct room_holder *holder, const struct topic_state *state)
@@ -60,7 +58,7 @@ uint64_t room_holder_finished_max(const struct room_holder *holder, const struct
 }
 
 /* The open groups may have changes that are not saved yet. */
-enum err room_holder_report(struct queue *queue)
+enum err room_holder_report(struct queue *queue, uint64_t needed_bytes)
 {
     struct room_holder holder;
     struct buf packed = {0};
@@ -69,6 +67,7 @@ enum err room_holder_report(struct queue *queue)
     for (const struct queue_group *group = queue->groups; group != NULL; group = group->next) {
         consider(&holder, &queue->state, group->name, &group->state);
     }
+    FIELD_SET(room_holder_fields, &holder, struct room_holder, needed_bytes, (int64_t)needed_bytes);
     buf_add_char(&packed, 0);
     field_pack(&packed, room_holder_fields, &holder);
     queue->refusal = arena_copy(queue->ctx->arena, buf_bytes(&packed));

@@ -11,6 +11,7 @@ struct room_holder {
     int64_t jobs, dead, undeliverable; /* of that group; each is a part of the one before */
     int64_t delayed;                   /* of the topic; no part of `jobs` */
     int64_t groups;                    /* of the topic */
+    int64_t needed_bytes;              /* of a refused publish, without its duplicates */
 };
 extern const struct field room_holder_fields[];
 
@@ -21,7 +22,7 @@ enum err room_holder_find(struct rows *rows, uint64_t tid, const struct topic_st
 uint64_t room_holder_finished_max(const struct room_holder *holder, const struct topic_state *state);
 
 /* Sets queue->refusal to a zero byte, with which no text begins, and the packed holder. */
-enum err room_holder_report(struct queue *queue) MUST_USE;
+enum err room_holder_report(struct queue *queue, uint64_t needed_bytes) MUST_USE;
 /* Returns false if the refusal is not of that kind. */
 bool room_holder_read(struct bytes refusal, struct room_holder *out) MUST_USE;
 

@@ -213,3 +213,12 @@ def test_dedup_by_body_cannot_change_where_it_chooses_the_partition(node):
     assert "dedup_by_body" in expect(user.patch(wide.path, {"dedup_by_body": True}), 409)["detail"]
     expect(user.patch(wide.path, {"dedup_by_body": False}), 200)
     expect(user.patch(narrow.path, {"dedup_by_body": True}), 200)
+
+
+def test_duplicates_do_not_make_a_request_too_large(ada):
+    topic = Topic(ada, max_bytes=2000)
+    topic.publish("x" * 1000)
+    assert expect(topic.send(*["y" * 1000] * 3, dedup_id="d"), 409)["code"] == "topic_full"
+    assert "send less" in expect(topic.send(*["y" * 1000] * 3), 413)["detail"]
+    topic.finish(1)
+    assert len(set(topic.publish(*["y" * 1000] * 3, dedup_id="d"))) == 1
