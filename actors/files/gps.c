@@ -79,7 +79,7 @@ static int64_t number(struct scan *scan, int64_t at, int len, bool is_little)
 
 /* ---- Exif and TIFF ---- */
 
-enum { ENTRY_BYTES = 12, ENTRIES_MAX = 512, GPS_ENTRIES_MAX = 40, VALUE_BYTES_MAX = 1024 };
+enum { HEADER_BYTES = 8, ENTRY_BYTES = 12, ENTRIES_MAX = 512, GPS_ENTRIES_MAX = 40, VALUE_BYTES_MAX = 1024 };
 enum { TAG_GPS_DIRECTORY = 0x8825, TAG_GPS_LAST = 0x1f, COORDINATE_BYTES = 24 };
 
 struct tiff {
@@ -160,7 +160,8 @@ static void search_first_directory(const struct tiff *tiff, int64_t at)
             erase_directory(tiff, tiff->base + offset);
             return;
         }
-        if (is_latitude(tiff, entry)) { /* Canon's CR3 gives the GPS directory a header of its own */
+        /* Canon's CR3 gives the GPS directory a header of its own. Elsewhere, dark pixels would match. */
+        if (at == tiff->base + HEADER_BYTES && is_latitude(tiff, entry)) {
             erase_directory(tiff, at);
             return;
         }
@@ -181,6 +182,10 @@ static void erase_exif(struct scan *scan, int64_t at)
 
 static void erase_coordinate_values(struct scan *scan, int64_t at, int64_t entry_bytes, int64_t value, bool is_little)
 {
+    int direction = peek(scan, at + entry_bytes + (entry_bytes == ENTRY_BYTES ? 8 : 12)) | 0x20;
+    if (direction != 'e' && direction != 'w') {
+        return; /* the rest of the signature is small numbers, which dark 16-bit pixels match */
+    }
     for (int64_t i = 0; i <= 2; i += 2) {
         int64_t offset = number(scan, at + i * entry_bytes + value, 4, is_little);
         if (offset > 0) {
@@ -527,7 +532,10 @@ static void postpone(struct scan *scan, struct gps_pending *pending, int64_t *do
         return;
     }
     if (work->work < GPS_BOX && work->at < *done) {
-        scan->is_missed = scan->is_missed || scan->len - work->at > GPS_REPEAT_BYTES;
+        if (scan->len - work->at > GPS_REPEAT_BYTES) {
+            scan->is_missed = true;
+            return;
+        }
         *done = work->at;
     }
     PENDING_SET(pending, work, work->work);
@@ -573,5 +581,11 @@ size_t gps_erase(enum gps_format format, struct gps_part part, struct gps_pendin
             postpone(&scan, pending, &done);
         }
     }
-    return scan.is_missed ? 0 : (size_t)done;
+    return scan.is_missed && !part.is_best_effort ? 0 : (size_t)done;
+}
+
+bool gps_is_needed(enum gps_format format, const struct gps_pending *pending)
+{
+    bool has_signature = format == GPS_TIFF && pending->work == GPS_DIRECTORY && pending->base == 0;
+    return pending->work > GPS_FIRST_DIRECTORY && !has_signature; /* that of erase_coordinates */
 }

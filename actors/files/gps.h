@@ -21,6 +21,7 @@ struct gps_part {
     uint8_t *ptr;
     size_t len;
     uint64_t offset, file_size;
+    bool is_best_effort; /* a position that is out of reach stays */
 };
 
 /* Metadata that a part's end cuts is sent again with the next part. But a block can be larger than a part, so the work
@@ -48,5 +49,8 @@ enum { GPS_REPEAT_BYTES = 64 << 10 };
  * next part must begin with them, as the client has them. Of the last part, all bytes are done. Returns 0 if a position
  * is out of reach, as one in an earlier part is. *pending is all zeros for the first part, and is updated. */
 size_t gps_erase(enum gps_format format, struct gps_part part, struct gps_pending *pending);
+
+/* False: the next parts do without it. */
+bool gps_is_needed(enum gps_format format, const struct gps_pending *pending);
 
 #endif

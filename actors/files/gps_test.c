@@ -66,7 +66,7 @@ static bool upload(enum gps_format format, struct bytes file, size_t first_len, 
     for (size_t done = 1; done > 0 && out->len < file.len;) {
         size_t len = MIN(out->len == 0 ? first_len : part_len, file.len - out->len);
         uint8_t *part = mem_copy(file.ptr + out->len, len);
-        done = gps_erase(format, (struct gps_part){part, len, out->len, file.len}, &pending);
+        done = gps_erase(format, (struct gps_part){part, len, out->len, file.len, false}, &pending);
         assert_true(done == 0 || len - done <= GPS_REPEAT_BYTES);
         buf_add(out, part, done);
         free(part);
@@ -103,7 +103,8 @@ static void test_a_part_that_is_all_exif_loses_every_position(void **state)
         buf_add_lit(&erased, EXIF_ERASED);
     }
     struct gps_pending pending = {0};
-    assert_int_equal(gps_erase(GPS_MEDIA, (struct gps_part){part.ptr, part.len, 0, part.len}, &pending), erased.len);
+    assert_int_equal(gps_erase(GPS_MEDIA, (struct gps_part){part.ptr, part.len, 0, part.len, false}, &pending),
+                     erased.len);
     assert_memory_equal(part.ptr, erased.ptr, erased.len);
     buf_free(&part);
     buf_free(&erased);

@@ -5,6 +5,7 @@
 #include "actors/files/inner.h"
 #include "actors/files/jpeg.h"
 #include "actors/shared/quota.h"
+#include "actors/spaces/import.h"
 #include "actors/spaces/spaces.h"
 #include "actors/window.h"
 
@@ -163,6 +164,13 @@ enum err file_append_reduce(struct command_context *ctx, const void *raw, struct
 
 #define MOTION_JPEG "video/x-motion-jpeg"
 
+/* An import cannot choose other parts, and the same readers had the file in the other cluster. */
+static bool is_imported(struct procedure *p, const struct file *file)
+{
+    struct id space = id_is_none(file->space) ? file->channel : file->space;
+    return space_is_importing(procedure_rows(p, id_partition(file->id)), space);
+}
+
 /* An unfinished file's `place` keeps its format, which later parts do not show. A PNG has its type for that. */
 static enum err erase_position(struct procedure *p)
 {
@@ -176,18 +184,25 @@ static enum err erase_position(struct procedure *p)
         return OK;
     }
     struct gps_part part = {arena_alloc(p->arena, st->rest.len), st->rest.len, (uint64_t)file->received,
-                            (uint64_t)file->size};
+                            (uint64_t)file->size, false};
     struct gps_pending pending = file->gps;
     memcpy(part.ptr, st->rest.ptr, part.len);
-    st->rest = bytes_of(part.ptr, gps_erase(format, part, &pending));
-    if (st->rest.len == 0 && part.len > 0) {
+    size_t done = gps_erase(format, part, &pending);
+    if (done == 0 && is_imported(p, file)) {
+        part.is_best_effort = true;
+        pending = file->gps;
+        memcpy(part.ptr, st->rest.ptr, part.len);
+        done = gps_erase(format, part, &pending);
+    }
+    st->rest = bytes_of(part.ptr, done);
+    if (done == 0 && part.len > 0) {
         return reply_invalid(p->reply, "Content-Length", "position_split",
                              "The file's GPS position is split between parts, and cannot be erased: upload the file "
                              "again in parts of another size, or remove the position first");
     }
     if (CLUSTER_KNOWS(p->known, GPS_PENDING_SINCE)) {
         set_pending(file, &pending);
-    } else if (pending.work > GPS_FIRST_DIRECTORY) {
+    } else if (gps_is_needed(format, &pending)) {
         return ERR_UPGRADING;
     }
     st->read = (int64_t)st->rest.len;

@@ -124,6 +124,13 @@ enum err space_import_channel(struct command_context *ctx, const struct channel 
     return standing_save(ctx, &who, false);
 }
 
+bool space_is_importing(struct rows *rows, struct id space)
+{
+    struct space_state state = {0};
+    return record_load(rows, NULL, TABLE_SPACE_STATE, id_bytes(&space), space_state_fields, &state) == OK &&
+           state.closed;
+}
+
 enum err space_import_seal(struct command_context *ctx, struct id id, const struct history_seal *seal)
 {
     struct channel channel = {0};

@@ -10,6 +10,7 @@
 #include "actors/spaces/seal.h"
 
 enum err space_import_begin(struct command_context *ctx, struct space *space) MUST_USE;
+bool space_is_importing(struct rows *rows, struct id space);
 /* That of everybody takes the place of the one that is there. */
 enum err space_import_role(struct command_context *ctx, struct id space, const struct space_role *role) MUST_USE;
 /* Behind the roles that it names, and behind its folder. */

@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size > 1) {
         bool is_last = (data[0] & 8) != 0;
-        struct gps_part part = {mem_copy(data + 1, size - 1), size - 1, data[0] & 4, 0};
+        struct gps_part part = {mem_copy(data + 1, size - 1), size - 1, data[0] & 4, 0, (data[0] & 16) != 0};
         struct gps_pending pending = {0};
         enum gps_format format = (enum gps_format)(data[0] & 3);
         part.file_size = part.offset + (is_last ? 1 : 2) * part.len;

@@ -2,6 +2,7 @@
 Slack's and Discord's payloads become messages, and deleted text can be removed from the disk."""
 import contextlib
 import json
+import random
 import re
 import struct
 import subprocess
@@ -13,7 +14,7 @@ import pytest
 
 from harness import Node, wait
 from harness.cli import operate
-from harness.hooks import advance
+from harness.hooks import advance, settle
 from shared_fixtures import node_fixture
 
 MEDIA = Path(__file__).resolve().parents[2] / "fixtures" / "media"
@@ -180,6 +181,50 @@ def test_a_position_that_is_stored_before_it_is_known_refuses_the_upload(ada):
     assert problem["errors"][0]["code"] == "position_split"
     expect(ada.post("/v1/users/me/posts", {"files": [path.rpartition("/")[2]]}), 422)
     assert struct.pack(">4I", 48, 1, 51, 1) not in upload(ada, sent)[1]
+
+
+@pytest.mark.parametrize("order, head", [("<", b"II*\0"), (">", b"MM\0*")], ids=["little", "big"])
+def test_dark_pixels_are_not_taken_for_a_position(ada, order, head):
+    """A microscope's 16-bit pixels are small numbers, like a directory's entries. Megabytes of them hold such runs."""
+    pixels = random.Random(1).choices(range(6), k=3 * PART // 2)
+    count = (3, 0) if order == "<" else (0, 3)
+    for at in 100, PART + 100:
+        pixels[at:at + 10] = 2, 5, *count, 1, 1, 3, 2, *((2, 0) if order == "<" else (0, 2))
+    pixels[PART // 2:PART // 2 + 16] = 20, 0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1
+    pixels[PART // 2 + 8:PART // 2 + 13] = 1, 2, 5, 3, 0  # after the remainder of a header
+    sent = head + struct.pack(f"{order}I{len(pixels) - 4}H", 0, *pixels[4:])
+    assert upload(ada, sent, PART)[1] == sent
+
+
+def test_an_import_takes_a_file_whose_position_is_out_of_reach(node, tmp_path):
+    """Its parts are others than those of the upload. BigTIFF keeps the entries, which point to zeros."""
+    bea = node.signup("bea")
+    entries = b"".join(struct.pack("<HHQQ", *entry) for entry in ((2, 5, 3, 16), (3, 2, 2, ord("E")), (4, 5, 3, 40)))
+    sent = b"II+\0\x08\0\0\0" + bytes(8) + b"\x30" * 48 + b"." * (2 << 20) + entries
+    space = expect(bea.post("/v1/spaces", {"name": "Maps"}), 201).json["id"]
+    channel = expect(bea.post(f"/v1/spaces/{space}/channels", {"name": "maps"}), 201).json["id"]
+    file, kept = upload(bea, sent, channel=channel)
+    assert b"\x30" * 24 not in kept
+    expect(bea.post(f"/v1/channels/{channel}/messages", {"files": [file["id"]]}), 201)
+    operate(node, "spaces", "export", space, tmp_path / "space")
+    (tmp_path / "people").write_text(f"{bea.user['id']} bea\n")
+    copy = operate(node, "spaces", "import", tmp_path / "space", tmp_path / "people").split()[0]
+    channel, = (one["id"] for one in bea.items(f"/v1/spaces/{copy}/channels") if one["name"] == "maps")
+    message, = bea.items(f"/v1/channels/{channel}/messages")
+    assert expect(bea.get("/v1/files/" + message["files"][0]["id"]), 200).body == kept
+
+
+def test_a_held_upgrade_refuses_only_what_would_keep_its_position():
+    video, blocks, latitude = (MEDIA / "keys.mov").read_bytes(), large_blocks(), struct.pack(">4I", 48, 1, 51, 1)
+    with contextlib.closing(Node("--partitions", "1")) as held:
+        held.prefix = ["env", "HELD_VERSION=8"]
+        settle(held.start())
+        wait("the hold is shown", lambda: "An upgrade is held" in operate(held, "nodes"))
+        user, frames = held.signup("ada"), random.Random(1).randbytes(4 * PART)
+        assert upload(user, video + frames, PART)[1] == upload(user, video)[1] + frames
+        assert latitude in blocks["TIFF"] and latitude not in upload(user, blocks["TIFF"], PART)[1]
+        for sent in blocks["WebP's Exif"], blocks["PNG's XMP"]:
+            assert expect(user.post(f"/v1/files?size={len(sent)}", sent[:PART], raw=True), 503).code == "upgrading"
 
 
 def test_motion_jpeg_keeps_its_frames(ada):
