@@ -314,8 +314,14 @@ def dead_set_mentions(stage: Stage) -> None:
     for user in (away, nameless):
         api.require(user, "POST", space + "/join")
     api.require(away, "PUT", "/users/me/scripts/mention", {"source": "log(1)"})
+    api.require(away, "PUT", "/users/me/scripts/incoming", {"source": "drop()", "groups": True})
+    groups = (api.require(ada, "POST", "/direct", {"usernames": [away.name, outage.user(outage.live).name]})["id"]
+              for _ in range(100))
+    group = f"/channels/{next(one for one in groups if partition_of_id(one) in outage.live)}/messages"
     sent = []
     with outage.during():
+        unfiltered = outage.request(first, ada, 201, "POST", group, {"text": f"@{away.name} please come"})
+        check(mentioned(unfiltered) == [away.id], f"wrong mentions: {unfiltered}")
         for node in outage.nodes:
             text = {"text": f"@{away.name} and @{nameless.name.upper()} please come"}
             sent += [outage.request(node, ada, 201, "POST", messages, text),
@@ -339,5 +345,6 @@ def dead_set_mentions(stage: Stage) -> None:
     for user in (away, nameless):
         inbox = str(api.require(user, "GET", "/inbox"))
         check(all(message["id"] in inbox for message in sent), f"the inbox of {user.name} lacks a mention")
+    check(unfiltered["id"] in str(api.require(away, "GET", group)), "the group's message did not skip the script")
     runs = api.require(away, "GET", "/users/me/script-runs")["items"]
-    check(len(runs) == len(sent), f"the script ran {len(runs)} times for {len(sent)} mentions")
+    check(len(runs) == len(sent) + 1, f"the script ran {len(runs)} times for {len(sent) + 1} mentions")
