@@ -141,15 +141,14 @@ static enum err store(struct increment_writer *writer, struct gather *gather, st
 
 /* Whether an increment is written even if it is empty. A base does not record the time of its cut, a doubt must end,
  * and a restore must not bring a retired secret back. A node that has just started records how far the chain is
- * its own. */
+ * its own, but not without a quorum: a restore would then need consent, although nothing has changed. */
 static bool is_required(const struct increment_writer *writer, const struct backup_manifest *next, const char *doubt)
 {
     const struct backup_manifest *head = &writer->end.head;
-    if (writer->end.is_forking || (writer->end.written_from_ms == 0 && head->created_ms < start_date_ms(writer))) {
-        return true;
-    }
+    bool has_just_started = writer->end.written_from_ms == 0 && head->created_ms < start_date_ms(writer);
     bool has_new_secrets = sodium_memcmp(&head->secrets, &next->secrets, sizeof next->secrets) != 0;
-    return head->link.id == 0 || (doubt == NULL && (head->link.doubt[0] != 0 || has_new_secrets));
+    return writer->end.is_forking || head->link.id == 0 ||
+           (doubt == NULL && (has_just_started || head->link.doubt[0] != 0 || has_new_secrets));
 }
 
 /* On success the writer owns next->books. */

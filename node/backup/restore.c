@@ -482,12 +482,13 @@ static enum err load(struct restore *restore, const struct backup_where *where, 
     }
     TRY(restore_chain_read_base(chain, &sink, manifest, why));
     TRY(commit_state(restore, manifest));
-    TRY(restore_loss_check_loaded(&chain->plan, manifest, restore->state, restore->why));
     if (restore->fill_from.path != NULL) {
+        TRY(restore_loss_check_loaded(&chain->plan, manifest, restore->state, restore->why));
         restore->fill.merged.files_lacking = manifest->files_lacking;
         return fill(restore, why);
     }
     TRY(restore_chain_apply(chain, restore->state, restore->files, manifest, restore->why));
+    TRY(restore_loss_check_loaded(&chain->plan, manifest, restore->state, restore->why));
     return restore->with_log == NULL || chain->plan.target == NULL
                ? OK
                : log_tail_open(&restore->tail, restore->with_log, manifest, restore->why, sizeof restore->why);

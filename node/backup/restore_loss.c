@@ -92,17 +92,14 @@ enum err restore_loss_check(struct restore_plan *plan, const struct backup_manif
     return require_consent(plan, why);
 }
 
-enum err restore_loss_check_loaded(struct restore_plan *plan, const struct backup_manifest *base, struct state *state,
+enum err restore_loss_check_loaded(struct restore_plan *plan, const struct backup_manifest *last, struct state *state,
                                    char *why)
 {
-    if (plan->target != NULL || base->is_first_layout) {
-        return OK;
-    }
-    if (base->files_lacking > 0) {
-        restore_plan_warn(plan, "this backup lacks uploaded files (%llu)", (unsigned long long)base->files_lacking);
+    if (last->files_lacking > 0) {
+        restore_plan_warn(plan, "this backup lacks uploaded files (%llu)", (unsigned long long)last->files_lacking);
     }
     /* Releases up to 0.8.0 mark no doubt, but give a stopped member's backup no recovery point. */
-    if (base->doubt == BACKUP_DOUBT_NONE && base->complete_ms == 0) {
+    if (plan->target == NULL && !last->is_first_layout && last->doubt == BACKUP_DOUBT_NONE && last->complete_ms == 0) {
         TRY(state_begin(state));
         if (!backup_cut_has_no_peers(state_rows(state, 0))) {
             restore_plan_warn(plan, "this backup %s", backup_doubt_text(BACKUP_DOUBT_CUT));

@@ -4,6 +4,7 @@ catalog_test.py has the chains with a lost end or a lost set, and unflushed_test
 """
 import contextlib
 import shutil
+from pathlib import Path
 
 import pytest
 from backups import DOUBT, hashes, make_backup
@@ -11,6 +12,7 @@ from chains import SMALL, Place, remind, saved, status, titles
 from fake_s3 import FakeS3
 from harness import Cluster, Node, wait
 from harness.cli import fails, operate, succeeds
+from harness.client import ok
 from releases import LAST_RELEASE, fixture_folders, release_binary
 
 CONSENT = "add --accept-loss"
@@ -102,3 +104,33 @@ def test_the_last_release_restores_a_marked_backup_of_its_own_data(place):
     with contextlib.closing(Node("--workers", "1", binary=old)) as node:
         operate(node, "restore", *file.source)
         assert titles(node.start(), user) == {"kept"}
+
+
+def test_a_chain_whose_base_lacks_an_upload_needs_consent(place):
+    with contextlib.closing(Node(*SMALL)) as node:
+        user = node.start().signup("ada")
+        file = ok(user.post("/v1/files", b"lost", raw=True))["id"]
+        node.stop()
+        Path(node.data, "files", file).unlink()
+        remind(node.start(*place.flags).client(user.token), "kept")
+        saved(node)
+    assert "lacks uploaded files (1)" in place.refusal()
+    succeeds("restore", *place.source, "--nodes", NODES, "--write-plan", place.folder / "plan")  # it reads no uploads
+    assert CONSENT in place.refusal("--plan", str(place.folder / "plan"), "--node", "127.0.0.1:1")
+    assert place.titles(user, "--accept-loss") == {"kept"}
+
+
+@pytest.mark.needs("time")
+def test_a_restarted_survivor_casts_no_doubt_on_an_idle_chain(place):
+    """The last node begins to write the increments when it has no quorum."""
+    with Cluster(3, *SMALL, *place.flags) as cluster:
+        user = cluster.signup(0, "ada")
+        remind(user, "kept")
+        saved(cluster.nodes[0])
+        writer, other, last = sorted(range(3), key=lambda i: "writing the backup" not in cluster.nodes[i].log_text())
+        cluster.stop(last)
+        cluster.start()
+        cluster.stop(other)
+        cluster.kill(writer)
+        cluster.stop(last)
+    assert place.titles(user) == {"kept"}
