@@ -14,6 +14,7 @@ from harness import Client, Node, settings
 HTTP_PORT, PEER_PORT = 8080, 9080
 COMMAND_TIMEOUT_S = 60
 ASKS_FOR_CONSENT = "or add --accept-loss"
+NO_QUORUM = "may be inconsistent across partitions"  # a cause for that
 ALARM = re.compile(r"^.*(?:CHECK failed|Sanitizer|is corrupt|corruption detected|a corrupt row|replicas differ).*$",
                    re.M)
 
@@ -106,12 +107,17 @@ class Machine(Node, abc.ABC):
             raise CommandFailed(f"belfry {arguments[0]} on {self.name}: {output.strip()}")
         return output
 
-    def restore(self, *arguments: str | Path) -> bool:
-        """As an operator who has nothing better. Returns whether the restore has asked for --accept-loss."""
+    def back_up(self, *arguments: str | Path) -> list[str]:
+        """Returns the options that a restore needs, according to the backup's output."""
+        output = self.command("backup", *arguments)
+        return ["--accept-loss"] if re.search("--accept-loss|missing uploaded files|point unknown", output) else []
+
+    def restore(self, *arguments: str | Path, loss: str) -> bool:
+        """Gives consent if the restore asks for it with a cause that matches `loss`. Returns whether it did."""
         try:
             self.command("restore", *arguments)
         except CommandFailed as refusal:
-            if ASKS_FOR_CONSENT not in str(refusal):
+            if not (loss and ASKS_FOR_CONSENT in str(refusal) and re.search(loss, str(refusal))):
                 raise
             self.command("restore", *arguments, "--accept-loss")
             return True

@@ -228,11 +228,11 @@ def blackout(stage: Stage) -> None:
 
 def restore_onto(lab: Lab, source: Machine, target: Machine) -> None:
     backup = lab.secret.with_name("backup")
-    source.command("backup", backup, "--key-file", lab.backup_key)
+    consent = source.back_up(backup, "--key-file", lab.backup_key)
     if target.is_running():
         target.stop()
     target.erase()
-    target.restore(backup, "--key-file", lab.backup_key)
+    target.command("restore", backup, "--key-file", lab.backup_key, *consent)
     backup.unlink()
 
 

@@ -76,7 +76,7 @@ def restore(stage: Stage) -> None:
         heal.start()
         time.sleep(0.2)
         began = time.monotonic()
-        source.command("backup", backup, "--key-file", lab.backup_key)
+        consent = source.back_up(backup, "--key-file", lab.backup_key)
         stage.restored = began, time.monotonic()
         heal.join()
     stage.did(f"backed up {source.name}")
@@ -84,7 +84,7 @@ def restore(stage: Stage) -> None:
     stage.traffic.pause()
     for member in lab.members:
         member.kill()
-    restore_cluster(stage, first, backup)
+    restore_cluster(stage, first, backup, *consent)
     backup.unlink()
 
 
@@ -93,7 +93,7 @@ def restore_cluster(stage: Stage, first: Machine, *source: str | Path) -> None:
     lab = stage.lab
     for machine in lab.members + lab.guests:
         machine.erase()
-    first.restore(*source, "--key-file", lab.backup_key)
+    first.command("restore", *source, "--key-file", lab.backup_key)
     stage.did(f"erased all nodes and restored {first.name}")
     lab.start(first)
     lab.start(*(member for member in lab.members if member is not first), *lab.guests)

@@ -4,6 +4,7 @@ import time
 from datetime import datetime
 from pathlib import Path
 
+from rig.machine import NO_QUORUM
 from rig.scenarios import operations
 from rig.simulation import overlap
 from rig.simulation.scenarios import scenario
@@ -65,7 +66,7 @@ def rewind(stage: Stage) -> None:
         stage.restored = cut - DRIFT_S, cut + DRIFT_S
     stage.traffic.workload(Files).copied_at = seen[point]
     first.erase()
-    first.restore(PLACE, *key)  # replays the whole newest chain
+    first.restore(PLACE, *key, loss=NO_QUORUM)  # replays the whole newest chain
     lab.flags += ["--backup-increment-s", "0", "--backup-every-s", "0"]
     operations.restore_cluster(stage, first, PLACE, "--at", cut_of(point).isoformat())
     stage.did(f"went back to {cut_of(point).time().isoformat('milliseconds')}")

@@ -113,5 +113,5 @@ def lost_set(site: Site) -> None:
     site.write(only=next(number for number, voters in enumerate(groups, 1) if not voters & lost))
     time.sleep(site.interval_s + 5)
     site.saved = frozenset(site.written)
-    oracle.check_newest(site)
+    oracle.check_newest(site, lost_quorum=True)
     lab.start(*victims)

@@ -46,7 +46,7 @@ def survivor(site: Site) -> None:
     lab.launch(lagging)
     for _ in range(site.chance.randint(1, 2)):
         site.make_base(lagging)
-    oracle.check_newest(site)
+    oracle.check_newest(site, lost_quorum=True)
     lab.start(*others)
 
 

@@ -4,7 +4,7 @@ import json
 import re
 from collections.abc import Set
 
-from rig.machine import CommandFailed
+from rig.machine import NO_QUORUM, CommandFailed
 from rig.simulation.backups.site import Point, Site, stored_files
 
 LOAD = "load"  # the title of writes that the ledger does not count
@@ -16,15 +16,17 @@ class Violation(Exception):
     """A restore has returned something else than was saved, or has refused without a cause."""
 
 
-def restore(site: Site, *options: str, excuse: str = "") -> bool:
-    """Restores to the spare machine. Returns False after a refusal that matches `excuse`."""
+def restore(site: Site, *options: str, excuse: str = "", lost_quorum: bool = False) -> bool:
+    """Restores to the spare machine. Returns False after a refusal that matches `excuse`. Only a lost quorum or a
+    damaged store justifies a request for --accept-loss."""
+    loss = "|".join([NO_QUORUM] * lost_quorum + ["are missing|cannot be read"] * bool(site.damaged))
     site.spare.erase()
     site.figures["restores"] += 1
     try:
-        site.figures["restores with --accept-loss"] += site.spare.restore(*site.source, *options)
+        site.figures["restores with --accept-loss"] += site.spare.restore(*site.source, *options, loss=loss)
     except CommandFailed as refusal:
         if site.has_rival and "--cluster" in str(refusal) and "--cluster" not in options:
-            return restore(site, *options, "--cluster", site.cluster, excuse=excuse)
+            return restore(site, *options, "--cluster", site.cluster, excuse=excuse, lost_quorum=lost_quorum)
         if not excuse or not re.search(excuse, str(refusal)):
             raise Violation(f"restore {' '.join(options)} was refused: {refusal}") from None
         site.figures["refusals"] += 1
@@ -52,9 +54,9 @@ def compare(site: Site, what: str, required: Set[str], allowed: Set[str]) -> Non
         raise Violation(f"{what} lacks {sorted(required - found)}, and must not have {sorted(found - allowed)}")
 
 
-def check_newest(site: Site) -> None:
+def check_newest(site: Site, lost_quorum: bool = False) -> None:
     """No retention and no earlier damage excuses the loss of the best point."""
-    restore(site)
+    restore(site, lost_quorum=lost_quorum)
     compare(site, "the newest point", site.saved, site.written)
 
 
@@ -85,4 +87,4 @@ def check_list(site: Site) -> None:
     ends = [(base["increments"]["restorable_until"], base["cluster"]) for base in json.loads(output)["items"]
             if base.get("increments", {}).get("restorable_until")]
     for at, cluster in site.chance.sample(ends, min(len(ends), 4)):
-        restore(site, "--at", at, "--cluster", cluster)
+        restore(site, "--at", at, "--cluster", cluster, lost_quorum=True)  # a chain may end in any outage

@@ -10,7 +10,7 @@ from datetime import datetime, timezone
 
 from harness.client import expect
 from rig.lab import require
-from rig.machine import ASKS_FOR_CONSENT, Machine
+from rig.machine import ASKS_FOR_CONSENT, NO_QUORUM, Machine
 from rig.simulation.forming.site import BALLAST, Site
 from rig.simulation.launcher import BINARY
 
@@ -86,6 +86,8 @@ class Ledger:
         command = [BINARY, "restore", *self.source, "--data", spare.data, *options]
         status, output = spare.execute(command)
         if status != 0 and ASKS_FOR_CONSENT in output:
+            require(NO_QUORUM in output and any(len(each.machines) > 1 for each in self.histories),
+                    f"a restore asks for consent, although no quorum was lost: {output}")
             self.site.figures["restores with --accept-loss"] += 1
             status, output = spare.execute([*command, "--accept-loss"])
         self.site.log(f"restore {' '.join(options)}: {output}")

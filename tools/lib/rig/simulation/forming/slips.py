@@ -67,7 +67,7 @@ def rebuild(operator: Operator, survivor: Machine, may_slip: bool, older: str | 
                 os.rename(machine.data, machine.data + ".old")
 
     def restore() -> None:
-        survivor.restore(SURVIVORS, *key, "--with-log", survivor.data + ".old",
+        survivor.command("restore", SURVIVORS, *key, "--with-log", survivor.data + ".old", "--accept-loss",
                          *(("--fill-from", older) if older else ()))
         site.cluster = survivor.identity("cluster")
 

@@ -28,7 +28,7 @@ def leave_only_a_backup(site: Site) -> None:
 
 def restore_on(site: Site, machine: Machine, *options: str) -> None:
     site.log("restores on", [machine])
-    machine.restore(BACKUP, "--key-file", site.lab.backup_key, *options)
+    machine.command("restore", BACKUP, "--key-file", site.lab.backup_key, *options)
     site.cluster = machine.identity("cluster")
 
 
