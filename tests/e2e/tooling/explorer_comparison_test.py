@@ -324,11 +324,50 @@ def test_a_time_may_differ_only_just_after_its_cause(block_ms, is_excused):
     assert bool(judge.outcome.findings) != is_excused
 
 
+def by(caller, operation, target, reply=None, body="", ms=0):
+    text = json.dumps(reply or {}, separators=(",", ":")).encode()
+    return Exchange(NOW_MS + ms, operation, f"{operation.split()[0]} {target} {body}", text, caller)
+
+
+def block(caller, name, method="PUT"):
+    return by(caller, f"{method} /v1/users/{{username}}/block", f"/v1/users/{name}/block", ms=100)
+
+
+def set_disabled(is_disabled):
+    account = {"id": A, "username": "ada", "disabled": is_disabled}
+    return by("root", "PATCH /v1/users/{username}", "/v1/users/ada", account, ms=100)
+
+
+@pytest.mark.parametrize("item", [{"author": "ada"}, {"owner_id": A}, {"_id": "01ba60d33808001000000018"}])
+@pytest.mark.parametrize("later, is_hidden", [
+    ([], False), ([block("ada", "bob")], True), ([block("bob", "Ada")], True), ([block("ada", "eve")], False),
+    ([block("bob", "eve")], False), ([block("ada", "bob"), block("ada", "bob", "DELETE")], False),
+    ([set_disabled(True)], True), ([set_disabled(True), set_disabled(False)], False)])
+def test_only_a_block_or_a_disabled_account_hides_an_author(item, later, is_hidden):
+    earlier = [by("-", "POST /v1/auth/signup", "/v1/auth/signup", {"user": {"id": A, "username": "ada"}}),
+               by("ada", "POST /tasks", "/tasks", ms=8), *later]
+    evidence = Evidence(None, by("bob", "GET /x", "/x"), b"", earlier)
+    assert CONDITIONS["concerns_hidden_user"](evidence, item) == is_hidden
+    assert not CONDITIONS["concerns_hidden_user"](evidence, {"author": "adam", "id": B.replace("3804", "3810")})
+
+
+@pytest.mark.parametrize("new, is_covered", [
+    ([LIVE], True), ([], False), ([LIVE | {"id": 3}], False), ([EXPIRED | {"body": 1}, LIVE], True)])
+def test_the_whole_body_may_be_the_list_with_unmatched_items(new, is_covered):
+    entry = Entry("corrected", "why", "POST /x", "body", old='"expires_at": "2030', unmatched_items=True)
+    assert is_expected(entry, [EXPIRED, LIVE], new) == is_covered
+
+
+def test_an_item_whose_id_has_no_partner_yet_is_not_unmatched():
+    entry = Entry("corrected", "why", "POST /x", "body", old=".", unmatched_items=True)
+    assert is_expected(entry, [{"id": A, "title": "shown"}, {"id": C, "title": "gone"}], [{"id": B, "title": "shown"}])
+
+
 def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():
     kinds = runpy.run_path(ROOT / "tests/releases/differences.py")["KINDS"]
     for entry in read_entries():
         assert entry.kind in kinds and entry.reason and entry.condition in ("", *CONDITIONS)
-        assert not entry.unmatched_items or re.fullmatch(r"body\\\.\w+", entry.place)
+        assert not entry.unmatched_items or re.fullmatch(r"body(\\\.\w+)?", entry.place)
         is_one_text = entry.kind == "reworded" and all(re.fullmatch(r"[\w :]{30,}", t) for t in (entry.old, entry.new))
         assert entry.time_of and entry.within or is_one_text or not re.fullmatch(entry.operation, "GET /v1/anything")
         if entry.releases:

@@ -4,6 +4,7 @@ A changed rule often shows in the response to a much later request. Excusing tha
 faults, so an expected difference names its cause, and applies only if the run contains that cause.
 """
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from explorer.operations import Request
@@ -17,6 +18,7 @@ class Exchange:
     operation: str
     request: str  # the method, the target and the body
     response: bytes  # the release's body
+    caller: str = "-"  # their username
 
     def topic(self) -> str | None:
         found = TOPIC.search(self.request)
@@ -32,6 +34,7 @@ class Evidence:
     exchange: Exchange
     candidate_response: bytes
     earlier: list[Exchange]  # the successful ones
+    is_token_invalid: Callable[[], bool] = lambda: False  # asks the release
 
     def topic_history(self) -> str:
         """One line for each earlier exchange about the request's topic."""

@@ -3,12 +3,13 @@ import copy
 import json
 from typing import Any
 
-from explorer.comparison.aliases import Aliases
+from explorer.comparison.aliases import ID, Aliases
 from explorer.comparison.evidence import Evidence
 from explorer.comparison.expected import Entry
 from harness import Response
 
 CURSOR = "next_cursor"
+WHOLE_BODY = "body"  # the place of a list that is the whole body, and its name in a page
 
 
 def _page(response: Response) -> dict[str, Any]:
@@ -16,19 +17,28 @@ def _page(response: Response) -> dict[str, Any]:
         body = json.loads(response.body)
     except ValueError:
         return {}
-    return body if isinstance(body, dict) else {}
+    return body if isinstance(body, dict) else {WHOLE_BODY: body}
+
+
+def _body(page: dict[str, Any], name: str) -> bytes:
+    return json.dumps(page[name] if name == WHOLE_BODY else page).encode()
 
 
 def _identity(item: Any) -> Any:
-    return item.get("id", item) if isinstance(item, dict) else item
+    return item.get("id", item.get("_id", item)) if isinstance(item, dict) else item
+
+
+def _without_ids(item: Any) -> str:
+    return ID.sub("", json.dumps(item))
 
 
 def _remove(entry: Entry, evidence: Evidence, aliases: Aliases, old: list[Any], new: list[Any]) -> bool:
-    """An item that both nodes return stays. Returns whether any was removed."""
+    """An item that both nodes return stays, also if its ids have no partners yet. Returns whether any was removed."""
     olds, news = [aliases.translate(_identity(item)) for item in old], [_identity(item) for item in new]
+    shared = set(map(_without_ids, old)) & set(map(_without_ids, new))
     for items, pattern, own, others in ((old, entry.old, olds, news), (new, entry.new, news, olds)):
-        items[:] = [item for item, identity in zip(items, own)
-                    if identity in others or not entry.covers_item(evidence, pattern, item)]
+        items[:] = [item for item, identity in zip(items, own) if identity in others or _without_ids(item) in shared
+                    or not entry.covers_item(evidence, pattern, item)]
     return (len(old), len(new)) != (len(olds), len(news))
 
 
@@ -54,8 +64,9 @@ def without_expected_items(entries: list[Entry], evidence: Evidence, aliases: Al
             used.append(entry)
     if not used:
         return old, new, []
-    _align_pages(old_page, new_page, used[0].place.removeprefix(r"body\."), aliases)
+    name = used[0].place.removeprefix(r"body\.")
+    _align_pages(old_page, new_page, name, aliases)
     headers = copy.deepcopy(old.headers)
     del headers["Link"]  # it repeats the cursor
-    return (Response(old.status, headers, json.dumps(old_page).encode()),
-            Response(new.status, new.headers, json.dumps(new_page).encode()), used)
+    return (Response(old.status, headers, _body(old_page, name)),
+            Response(new.status, new.headers, _body(new_page, name)), used)

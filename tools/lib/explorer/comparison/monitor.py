@@ -16,11 +16,11 @@ from explorer.comparison.evidence import Evidence, Exchange
 from explorer.comparison.expected import entries_for
 from explorer.comparison.judge import Judge
 from explorer.comparison.pair import Pair
-from explorer.encoding import encode
+from explorer.encoding import Message, encode
 from explorer.job import Job, Outcome
 from explorer.monitor import Monitor, is_success
 from explorer.mutations import slots, strings
-from explorer.operations import Request
+from explorer.operations import NATIVE, Request
 from explorer.transport import Transport
 from explorer.vocabulary import totp
 from harness import Response, cli
@@ -119,9 +119,10 @@ class ComparingMonitor(Monitor):
             self.outcome.notes[operation.name] = f"the release has crashed ({self.position()})"
         are_up = self.lab.release.is_up() and self.lab.is_up()
         findings = len(self.outcome.findings)
-        exchange = Exchange(self.lab.step_ms, operation.name,
-                            f"{message.method} {message.target} {message.body.decode(errors='replace')}", old.body)
-        evidence = Evidence(request, exchange, new.body, self.successes)
+        text = f"{message.method} {message.target} {message.body.decode(errors='replace')}"
+        exchange = Exchange(self.lab.step_ms, operation.name, text, old.body, caller)
+        evidence = Evidence(request, exchange, new.body, self.successes,
+                            lambda: self._is_token_invalid(credentials | request.headers))
         has_diverged = not are_up or self.judge.check(evidence, old, new)
         if is_success(operation, old):
             self.successes.append(exchange)
@@ -134,6 +135,13 @@ class ComparingMonitor(Monitor):
         if has_diverged:
             self._resynchronize()
         return old
+
+    def _is_token_invalid(self, headers: dict[str, str]) -> bool:
+        """Whether the headers have a token, which the release refuses where it needs one."""
+        if "Authorization" not in headers:
+            return False
+        message = Message("GET", "/v1/users/me", {"Authorization": headers["Authorization"]}, b"")
+        return self.release_transport.exchange(self.lab.release.ports[NATIVE][0], message).status == 401
 
     def _resynchronize(self) -> None:
         self.resynchronizations += 1

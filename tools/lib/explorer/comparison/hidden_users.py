@@ -1,0 +1,75 @@
+"""Finds out from a run's history whether a text concerns a user who is hidden from the caller.
+
+A user is hidden by a block in either direction, or by a disabled account. A text concerns them if it has one of their
+names, their id, or the id of something that they have created. An id begins with the millisecond of its creation, so
+the history tells whose request has created it, also where no response names an author.
+"""
+import collections
+import json
+import re
+from urllib.parse import unquote
+
+from explorer.comparison.evidence import Evidence, Exchange
+
+ACCOUNT = re.compile(rb'"id":"([0-9a-f-]{36})","username":("(?:[^"\\]|\\.)*")')
+ID_TIME = re.compile(r"(01b[0-9a-f]{5})-?([0-9a-f]{4})")
+BLOCK = re.compile(r"(PUT|DELETE) /v1/users/([^/]+)/block")
+IMPORTS = ("POST /v1/cluster/products/{product}/records", "POST /v1/imported-users")
+CREATION_MS_MAX = 3  # after its request, and before the next one
+
+
+class History:
+    """An account is known by its id, or else by its name or its place in an import."""
+
+    def __init__(self, exchanges: list[Exchange]) -> None:
+        self.accounts: dict[str, str] = {}  # by their latest names
+        self.names: dict[str, set[str]] = collections.defaultdict(set)
+        self.write_times: dict[str, set[int]] = collections.defaultdict(set)
+        self.blocks: set[tuple[str, str]] = set()
+        self.disabled: set[str] = set()
+        for exchange in exchanges:
+            if not exchange.request.startswith("GET "):
+                self._add(exchange)
+
+    def account(self, name: str) -> str:
+        return self.accounts.get(name.casefold(), name.casefold())
+
+    def _add(self, exchange: Exchange) -> None:
+        caller = self.account(exchange.caller)
+        self.write_times[caller].add(exchange.time_ms)
+        if found := ACCOUNT.search(exchange.response):
+            account, name = found[1].decode(), json.loads(found[2]).casefold()
+            self.accounts[name] = account
+            self.names[account].add(name)
+            if exchange.operation == "PATCH /v1/users/{username}":
+                is_disabled = b'"disabled":true' in exchange.response
+                (self.disabled.add if is_disabled else self.disabled.discard)(account)
+        if block := BLOCK.match(exchange.request):
+            (self.blocks.add if block[1] == "PUT" else self.blocks.discard)((caller, self.account(unquote(block[2]))))
+        if exchange.operation in IMPORTS:
+            self._add_import(exchange)
+
+    def _add_import(self, exchange: Exchange) -> None:
+        """Each account of an import counts as the author of all that it creates."""
+        _, target, text = exchange.request.split(" ", 2)
+        body = json.loads(text)
+        for record in body.get("records") or body.get("users") or []:
+            account = f"{target} {record.get('id') or record.get('external_id')}"
+            self.write_times[account].add(exchange.time_ms)
+            self.write_times[f"{target} {record.get('owner')}"].add(exchange.time_ms)
+            if record.get("type", "account") == "account":
+                self.names[account].add(str(record.get("username")).casefold())
+                if record.get("disabled"):
+                    self.disabled.add(account)
+
+    def hidden_from(self, caller: str) -> set[str]:
+        reader = self.account(caller)
+        return {account for pair in self.blocks if reader in pair for account in pair}.union(self.disabled) - {reader}
+
+
+def concerns_hidden_user(evidence: Evidence, text: str) -> bool:
+    history, text = History(evidence.earlier), text.casefold()
+    times = {int(high + low, 16) - ms for high, low in ID_TIME.findall(text) for ms in range(CREATION_MS_MAX + 1)}
+    return any(times & history.write_times[account]
+               or any(re.search(rf'["/>]{re.escape(name)}["/<? ]', text) for name in history.names[account] | {account})
+               for account in history.hidden_from(evidence.exchange.caller))
