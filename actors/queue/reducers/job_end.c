@@ -64,7 +64,11 @@ static void set_result(const struct queue *queue, struct job_note *note, struct 
 
 static enum err keep_success(struct queue *queue, struct queue_group *group, uint64_t id, struct bytes result)
 {
-    enum err err = result.len == 0 ? recent_acks_add(queue, group, id) : ERR_LIMIT_REACHED;
+    struct ack_range evicted = {0};
+    enum err err = result.len == 0 ? recent_acks_add(queue, group, id, &evicted) : ERR_LIMIT_REACHED;
+    if (UNLIKELY(evicted.last != 0)) {
+        return job_record_put_range(queue, group->gid, evicted.first, evicted.last);
+    }
     if (err != ERR_LIMIT_REACHED) {
         return err;
     }

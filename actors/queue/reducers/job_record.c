@@ -158,6 +158,34 @@ enum err job_record_put(struct queue *queue, struct job_record record)
     return err;
 }
 
+enum err job_record_put_range(struct queue *queue, uint32_t gid, uint64_t first, uint64_t last)
+{
+    return job_record_put(queue, (struct job_record){.id = (int64_t)last,
+                                                     .gid = gid,
+                                                     .number = (int64_t)first,
+                                                     .purpose = RECORD_FOR_WAITERS,
+                                                     .status = STATUS_DONE});
+}
+
+enum err job_record_find_range(struct queue *queue, uint64_t id, uint32_t gid)
+{
+    struct walk walk = queue_rows(queue->rows, TABLE_QUEUE, row_key(TOPIC_ROW(queue, &records)));
+    struct queue_key from = {.len = 0};
+    struct job_record record;
+    if (queue->state.ends.records == 0) {
+        return ERR_NOT_FOUND;
+    }
+    key_u64_add(&from, id);
+    walk_begin(&walk, key_of(&from));
+    do {
+        struct bytes key, row;
+        TRY(walk_next(&walk, &key, &row));
+        TRY(key_read_u64(key.ptr) - id < EVICTED_IDS_MAX ? decode(row, &record) : ERR_NOT_FOUND);
+    } while (record.gid != gid);
+    const bool covers = record.number > 0 && record.number < record.id && (uint64_t)record.number <= id;
+    return covers ? job_record_find(queue, (uint64_t)record.id, gid, &record) : ERR_NOT_FOUND;
+}
+
 enum err job_records_erase_next(struct queue *queue, uint64_t from, uint64_t end)
 {
     struct queue_key start = row_key(TOPIC_ROW(queue, &records, from));

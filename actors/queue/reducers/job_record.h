@@ -35,6 +35,11 @@ enum err job_record_find(struct queue *queue, uint64_t id, uint32_t gid, struct 
 enum err job_record_find_running(struct queue *queue, uint64_t number, uint32_t gid, struct job_record *out) MUST_USE;
 /* Stores or replaces it, with the current time. Its bytes may borrow from rows. */
 enum err job_record_put(struct queue *queue, struct job_record record) MUST_USE;
+/* One record for waiters that stands for the successes of these ids, which have no record of their own. It is that of
+ * the last job, with the first id as its number: no other record has a number between 0 and its id. */
+enum err job_record_put_range(struct queue *queue, uint32_t gid, uint64_t first, uint64_t last) MUST_USE;
+/* Whether such a record covers the id. Errors: ERR_NOT_FOUND. */
+enum err job_record_find_range(struct queue *queue, uint64_t id, uint32_t gid) MUST_USE;
 
 /* Whether it is that of a child that has succeeded, and so stays for the parent, whatever its purpose. */
 bool job_record_is_for_parent(const struct queue *queue, const struct job_record *record);

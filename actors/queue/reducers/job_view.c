@@ -179,6 +179,7 @@ static enum err view_recent(struct queue *queue, const struct queue_group *group
     if (err == ERR_NOT_FOUND) {
         record = (struct job_record){.status = STATUS_DONE, .number = (int64_t)id};
         err = recent_acks_find(queue, group, id);
+        err = err == ERR_NOT_FOUND ? job_record_find_range(queue, id, group->gid) : err;
     }
     return err == OK ? view_record(queue, group, &record, out) : err;
 }

@@ -11,10 +11,7 @@ static const struct row_type ack_rows = {TABLE_QUEUE_GROUP, ROW_RECENT_ACKS, .wi
 enum { RANGES_MAX = 128, FIRST_AT = 0, LAST_AT = 8, TIME_AT = 16, RANGE_BYTES = 24 };
 struct recent_acks {
     size_t len;
-    struct ack_range {
-        uint64_t first, last;
-        int64_t at;
-    } ranges[RANGES_MAX];
+    struct ack_range ranges[RANGES_MAX];
 };
 
 /* Leaves out the ranges that are older than WAITER_GRACE_MS. */
@@ -66,7 +63,20 @@ static void absorb_neighbours(struct recent_acks *acks, struct ack_range *range)
     acks->len = kept;
 }
 
-enum err recent_acks_add(struct queue *queue, struct queue_group *group, uint64_t id)
+/* Takes out the oldest range that is short enough. Errors: ERR_LIMIT_REACHED. */
+static enum err evict(struct recent_acks *acks, struct ack_range *out)
+{
+    for (size_t i = 0; i < acks->len; i++) {
+        if (acks->ranges[i].last - acks->ranges[i].first < EVICTED_IDS_MAX) {
+            *out = acks->ranges[i];
+            memmove(acks->ranges + i, acks->ranges + i + 1, (--acks->len - i) * sizeof *out);
+            return OK;
+        }
+    }
+    return ERR_LIMIT_REACHED;
+}
+
+enum err recent_acks_add(struct queue *queue, struct queue_group *group, uint64_t id, struct ack_range *out_evicted)
 {
     struct ack_range range = {id, id, queue->ctx->now_ms};
     if (group->unsaved_acks == NULL) {
@@ -76,9 +86,7 @@ enum err recent_acks_add(struct queue *queue, struct queue_group *group, uint64_
     struct recent_acks *acks = group->unsaved_acks;
     if (queue->ctx->known >= SURE_SUCCESS_SINCE) {
         absorb_neighbours(acks, &range);
-        if (acks->len == RANGES_MAX) {
-            return ERR_LIMIT_REACHED;
-        }
+        TRY(acks->len == RANGES_MAX ? evict(acks, out_evicted) : OK);
     } else if (acks->len > 0 && acks->ranges[acks->len - 1].last + 1 == id) {
         range.first = acks->ranges[--acks->len].first;
     } else if (acks->len == RANGES_MAX) {

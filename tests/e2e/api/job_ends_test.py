@@ -131,6 +131,28 @@ def test_a_success_outlasts_many_erasures_out_of_order(node, ada):
     assert {end(topic, job + "?wait_ms=1") for job in (jobs[0], jobs[254], jobs[256], jobs[598])} == {"done"}
 
 
+def test_the_successes_between_two_gaps_share_a_record(node, ada):
+    topic = Topic(ada)
+    jobs = [job for _ in range(4) for job in topic.publish(*range(1000), ttl_ms=MINUTE_MS)]
+    batches = [topic.receive(max=1000) for _ in range(4)]
+    later(node, minutes=2)
+
+    def rows():
+        return node.holder.metrics().total("belfry_command_rows_total", kind="queue")
+    costs = []
+    for held in batches:
+        before = rows()
+        call(topic, "POST", "/groups/g/ack", {"receipts": [job["receipt"] for at, job in enumerate(held) if at % 20]})
+        topic.settle("nack", held[0])
+        costs.append(rows() - before)
+    assert costs[-1] < costs[0] + 950, costs  # the row of ranges is full for all of the last batch
+    assert [end(topic, job + "?wait_ms=1") for job in jobs[:3] + jobs[19:22]] == [
+        "skipped", "done", "done", "done", "in_flight", "done"]
+    assert end(topic, jobs[19]) == 404
+    later(node, minutes=1)
+    assert {end(topic, job + "?wait_ms=1") for job in (jobs[1], jobs[19])} == {404}
+
+
 @pytest.mark.parametrize("fields", [{}, {"delay_ms": 1}])
 def test_drop_oldest_tells_a_success_from_a_running_job(node, ada, fields):
     topic = Topic(ada, max_messages=3, overflow="drop_oldest")
