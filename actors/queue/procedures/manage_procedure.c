@@ -439,6 +439,7 @@ static enum err delete_read(struct procedure *p)
 /* A withdrawal that is bound to fail seals nothing, so it cannot disturb the topic's users. */
 static enum err delete_check(struct procedure *p)
 {
+    static const struct topic_deletion unconditional; /* the condition needs the seals */
     struct client *st = p->state;
     int64_t published;
     TRY(erase_condition_check(p));
@@ -460,7 +461,7 @@ static enum err delete_check(struct procedure *p)
             return reply_limit(p->reply, p->arena, ERR_FORBIDDEN, TOPIC_GIFT_IN_USE);
         }
     }
-    procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &st->deletion);
+    procedure_check(p, KIND_QUEUE, QUEUE_DO_DELETE, client_address(p, 0), &unconditional);
     return OK;
 }
 

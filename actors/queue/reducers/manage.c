@@ -372,6 +372,19 @@ uint64_t queue_counted_end(const struct queue *queue, struct bytes ends)
     return is_bounded ? MIN(MAX(key_read_u64(ends.ptr + at), 1), queue->state.next) : queue->state.next;
 }
 
+/* The home is sealed first, so while its seal has not expired, those of the other partitions have not. */
+static enum err check_deletion_condition(const struct queue *queue, const struct topic_deletion *in)
+{
+    if (!FIELD_HAS(topic_deletion_fields, in, struct topic_deletion, if_published)) {
+        return OK;
+    }
+    TRY(queue_check_published(queue, in->if_published));
+    if (queue->topic.partitions > 1 && withdrawal_check_unsealed(queue) == OK) {
+        return context_limit(queue->ctx, ERR_OVERLOADED, "The deletion took too long to rule out a publish: retry");
+    }
+    return OK;
+}
+
 enum err delete_topic_reduce(struct command_context *ctx, const void *raw, struct reply *reply)
 {
     const struct topic_deletion *in = raw; /* NULL in a restore */
@@ -379,7 +392,7 @@ enum err delete_topic_reduce(struct command_context *ctx, const void *raw, struc
     (void)reply;
     TRY(queue_open(&queue, ctx, ctx->key));
     TRY(topic_check_deletion(&queue));
-    TRY(in != NULL ? QUEUE_CHECK_PUBLISHED(&queue, topic_deletion_fields, in, struct topic_deletion) : OK);
+    TRY(in != NULL ? check_deletion_condition(&queue, in) : OK);
     if (topic_sends_copies(ctx, &queue.topic)) {
         TRY(fence_raise(ctx));
         TRY(copy_send_all(ctx, &queue.topic, COPY_DELETION, NULL, NULL));

@@ -34,14 +34,14 @@ def ada(gateway):
 
 
 @contextlib.contextmanager
-def stalled(gateway, user, *request):
-    """Within the block, the request has sent only its first command. Yields the future of its response."""
+def stalled(gateway, user, *request, commands=1):
+    """Within the block, the request has sent only its first commands. Yields the future of its response."""
     settle(gateway)
     with contextlib.closing(gateway.client(user.token)) as client, ThreadPoolExecutor(1) as pool:
         try:
-            with gateway.cutter.holding(1):
+            with gateway.cutter.holding(commands):
                 response = pool.submit(client.request, *request)
-                wait("the first command", gateway.cutter.commands)
+                wait("the first commands", lambda: len(gateway.cutter.commands()) >= commands)
                 gateway.halt()
             yield response
         finally:
@@ -90,6 +90,19 @@ def test_a_condition_spares_a_job_that_overtakes_it_in_another_partition(gateway
     assert (topic.get("/groups/g")["depth"], topic.get(f"/messages/{later}")["body"]) == (1 if rest else 9, "later")
     for key in keys.values():
         topic.publish("no seal is left", key=key)
+
+
+def test_a_deletion_that_outlasts_its_seals_spares_a_later_job(gateway, ada):
+    topic = Topic(ada, partitions=4)
+    tenants = {int(topic.publish("counted", tenant=name)[0].split("-")[0]): name for name in "abcdefgh"}
+    with stalled(gateway, ada, "DELETE", topic.path + "?if_published=8", commands=4) as erased:
+        home = gateway.cutter.commands()[0].partition
+        settle(gateway.storage)
+        advance(gateway.storage, seconds=31)
+        later, = topic.publish("later", tenant=next(name for partition, name in tenants.items() if partition != home))
+    expect(erased.result(), 503)
+    assert topic.get(f"/messages/{later}")["body"] == "later"
+    expect(ada.delete(topic.path + "?if_published=9"), 204)
 
 
 @pytest.mark.parametrize("partitions", [1, 4])
