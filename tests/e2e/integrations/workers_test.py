@@ -333,7 +333,7 @@ def test_a_stop_after_a_failed_run_is_not_lost(scene):
     worker.expect("ended", 0)
 
 
-def test_a_stop_during_a_pause_ends_the_next_run_and_no_further_one(scene):
+def test_a_stop_during_a_pause_ends_the_next_run_only_with_a_deadline(scene):
     scene.publish("a b", "listen")
     worker = scene.start()
     worker.expect("started", "a", 1)
@@ -341,10 +341,11 @@ def test_a_stop_during_a_pause_ends_the_next_run_and_no_further_one(scene):
     worker.tell("open", "a")
     worker.expect("ended", 0)
     requests = len(scene.proxy.seen)
-    worker.stop()
+    worker.stop(deadline=25)
     worker.tell("run")
     worker.until("it returns", lambda: len(worker.events("ended")) == 2)
     assert len(scene.proxy.seen) == requests
+    worker.stop()  # as in a `finally`
     worker.tell("run")
     worker.expect("started", "b", 1)
 

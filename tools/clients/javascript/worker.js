@@ -105,7 +105,8 @@ class Dispatcher {
     this.#wake();
   }
 
-  /** Whether a stop has yet to make a run return: this one has failed, or had ended before the stop. */
+  /** Whether a stop has yet to make a run return: this one has failed, or had ended before a stop with a deadline.
+   * A plain one only repeats the pause, as in a `finally`, and must not prevent work. */
   get owesStop() {
     return this.#wasStoppedLate || (this.#wasStopped && this.#failure !== undefined);
   }
@@ -113,7 +114,7 @@ class Dispatcher {
   stop(graceMs, deadlineMs) {
     const now = performance.now();
     this.#stopping = this.#wasStopped = true;
-    this.#wasStoppedLate = this.#ended;
+    this.#wasStoppedLate ||= this.#ended && deadlineMs < Infinity;
     this.#cancelAt = Math.min(this.#cancelAt, now + graceMs);
     this.#endAt = Math.min(this.#endAt, now + deadlineMs);
     this.#sweepAt = 0;

@@ -143,13 +143,14 @@ class Dispatcher:
         self._cancel_at = min(self._cancel_at, now + min(grace, deadline))
         self._end_at = min(self._end_at, now + deadline)
         self._stopping = self._was_stopped = True
-        self._was_stopped_late |= self.has_ended
+        self._was_stopped_late |= self.has_ended and deadline < math.inf
         if self._successor:  # another thread has begun the next run meanwhile
             self._successor.stop(deadline, grace)
         self._from_thread(self._sweep_soon)
 
     def inherit_stop(self, previous: "Dispatcher") -> None:
-        """A stop between runs ends the next: a signal may arrive while the program pauses, or waits to try again."""
+        """A stop between runs ends the next: a signal may arrive while the program pauses, or waits to try again.
+        In a pause it needs a deadline. A plain one repeats the pause, as in a `finally`, and must not prevent work."""
         previous._successor = self
         if previous._was_stopped_late or (previous._was_stopped and previous._failure):
             self.stop(None, None)
