@@ -124,10 +124,13 @@ enum err activity_stream_begin(struct query_context *ctx, enum activity_start st
         *out_gap = start == ACTIVITY_FROM_CURSOR ? activity_cursor_is_lost(own_rows(ctx), &head, cursor)
                                                  : cursor != 0 && cursor < (uint64_t)head.dropped;
     }
-    if (start == ACTIVITY_FROM_NOW || *out_gap) {
+    if (start == ACTIVITY_FROM_NOW) {
         reader->lanes = (struct activity_lanes){.list[0].cursor = (uint64_t)head.newest};
-    } else if (start == ACTIVITY_FROM_TIME) {
-        TRY(activity_cursor_at(own_rows(ctx), &head, &reader->lanes.list[0].cursor));
+    } else if (start == ACTIVITY_FROM_TIME || *out_gap) { /* a gap skips nothing that is kept */
+        for (unsigned i = 0; i <= reader->lanes.last; i++) {
+            TRY(activity_cursor_at(own_rows(ctx), &head, &reader->lanes.list[i].cursor));
+        }
+        activity_lanes_merge(&reader->lanes);
     }
     reader->unlisted = UINT64_MAX;
     TRY(list_spaces(ctx, reader));

@@ -348,12 +348,16 @@ static size_t begin_event(struct query_context *ctx, struct place *place, const 
     return event;
 }
 
-/* `resumed` is the new position in a partition whose log no longer had the old one, if nothing else is lost. The lists
- * of its channels still have the missed messages, so the event names their range. NULL: there is no such remedy. */
-static void add_gap(struct query_context *ctx, struct place *place, const struct id *resumed, struct buf *out)
+/* `resumed` is the new position in a partition whose log no longer had the old one, or NULL. The lists of its channels
+ * still have the missed messages, so the event names their range. `keeps_messages`: no other message is missed. */
+static void add_gap(struct query_context *ctx, struct place *place, const struct id *resumed, bool keeps_messages,
+                    struct buf *out)
 {
     size_t event = begin_event(ctx, place, "stream.gap", out);
     buf_add_lit(out, "{\"reason\":\"retention\"");
+    if (keeps_messages) {
+        buf_add_lit(out, ",\"messages_kept\":true");
+    }
     if (resumed != NULL) {
         json_out_open(out, "channels", '[');
         for (const struct channel_place *one = place->channels; one < place->channels + place->channels_len; one++) {
@@ -389,7 +393,9 @@ static enum err copy_own(struct query_context *ctx, struct place *place, struct 
     struct listed_event event;
     while (event_list_next(&events, &event)) {
         TRY(cursor_parse(event.cursor, &place->events));
-        if (stream_scopes_allow_event(&place->scopes, event.type)) {
+        if (bytes_is(event.type, "stream.gap")) {
+            add_gap(ctx, place, NULL, true, out); /* the account's log has no messages */
+        } else if (stream_scopes_allow_event(&place->scopes, event.type)) {
             copy_event(ctx, place, &event, out);
         }
     }
@@ -773,7 +779,7 @@ static enum err check_gap(struct query_context *ctx, struct rows *rows, struct p
         return OK;
     }
     *at = newest;
-    add_gap(ctx, place, is_restored || has_lost_activities ? NULL : at, out);
+    add_gap(ctx, place, is_restored ? NULL : at, !is_restored && !has_lost_activities, out);
     return OK;
 }
 
@@ -813,7 +819,7 @@ static enum err check_lag(struct query_context *ctx, struct rows *rows, struct p
         }
     }
     TRY(message_log_newest(rows, id_partition(*at), at));
-    add_gap(ctx, place, at, out);
+    add_gap(ctx, place, at, true, out);
     return OK;
 }
 
@@ -935,17 +941,19 @@ static enum err read_on(struct query_context *ctx, size_t room, struct buf *out)
     return OK;
 }
 
-/* Whether the account's event log will begin with a gap: one is enough. */
-static bool has_own_gap(struct query_context *ctx, uint64_t cursor)
+/* Moves past a gap with which the account's event log would begin: one is enough. */
+static void skip_own_gap(struct query_context *ctx, struct place *place)
 {
+    uint64_t cursor = place->events;
     struct buf own = {0};
     struct listed_event first;
     enum err err =
         events_write(ctx->rows(ctx, id_partition(ctx->caller.account)), ctx->caller.account, &cursor, 1, &own);
     struct bytes events = buf_bytes(&own);
-    bool is_gap = err == OK && event_list_next(&events, &first) && bytes_is(first.type, "stream.gap");
+    if (err == OK && event_list_next(&events, &first) && bytes_is(first.type, "stream.gap")) {
+        place->events = cursor;
+    }
     buf_free(&own);
-    return is_gap;
 }
 
 static void add_start(struct query_context *ctx, struct buf *out)
@@ -968,8 +976,9 @@ static enum err read_first(struct query_context *ctx, const struct live_in *in, 
     size_t start_len = out->len;
     place->activities = reader.lanes;
     TRY(check_gaps(ctx, place, gap, out));
-    if (gap && out->len == start_len && !(place->scopes.reads_reminders && has_own_gap(ctx, place->events))) {
-        add_gap(ctx, place, NULL, out);
+    if (gap && out->len == start_len) {
+        skip_own_gap(ctx, place);
+        add_gap(ctx, place, NULL, false, out);
     }
     TRY(read_on(ctx, room, out));
     if (out->len == start_len) {

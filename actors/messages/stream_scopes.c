@@ -45,6 +45,6 @@ bool stream_scopes_cover(struct bytes channels, struct id channel)
 bool stream_scopes_allow_event(const struct stream_scopes *scopes, struct bytes name)
 {
     bool reads_all_chats = scopes->reads_chats && scopes->channels.len == 0;
-    return scopes->reads_reminders && (reads_all_chats || bytes_start_with(name, BYTES_LIT("reminder.")) ||
-                                       bytes_is(name, "list.changed") || bytes_is(name, "stream.gap"));
+    return scopes->reads_reminders &&
+           (reads_all_chats || bytes_start_with(name, BYTES_LIT("reminder.")) || bytes_is(name, "list.changed"));
 }

@@ -26,9 +26,9 @@ class Scene:
     """Ada's community with a bot, whose saved cursor is behind one message in each channel."""
 
     def __init__(self, node, channels=0):
-        self.node, self.ada, self.bot = node, User(node), User(node)
+        self.node, self.ada, self.bot, self.troll = node, User(node), User(node), User(node)
         self.key = self.bot.call(201, "POST", "/api-keys", {"name": "chat", "scopes": ["channels:read"]})["key"]
-        community = Community(self.ada, self.bot)
+        community = Community(self.ada, self.bot, self.troll)
         self.channels = [community.channel(f"c{n}") for n in range(channels)]
         self.direct = self.ada.talk(self.bot)
         for channel in [*self.channels, self.direct]:
@@ -95,6 +95,8 @@ def test_missed_messages_of_followed_channels_come_from_their_history(app, node,
     post_all(ada.client, f"/v1/channels/{busy}/messages", [{"text": str(n)} for n in range(120)])  # several pages
     missed = [message["text"] for message in ada.items(f"/channels/{busy}/messages")][-2::-1]
     scene.bot.say(busy, "the bot's own")
+    scene.bot.call(204, "PUT", f"/users/{scene.troll.name}/block")
+    scene.troll.say(busy, "of a blocked user")
     ada.client.delete(f"/v1/channels/{busy}/messages/" + ada.say(busy, "deleted")["id"])
     ada.say(gone, "in a deleted channel")
     ada.call(204, "DELETE", "/channels/" + gone)
@@ -113,7 +115,7 @@ def test_missed_messages_of_followed_channels_come_from_their_history(app, node,
 @pytest.mark.needs("node")
 @each_client
 @pytest.mark.parametrize("channels", [0, 1])
-def test_expired_events_are_an_error_until_the_program_chooses_a_cursor(app, node, language, channels):
+def test_expired_events_are_an_error_once_and_the_kept_ones_follow(app, node, language, channels):
     scene = Scene(node, channels)
     cursor = scene.cursor()
     for channel in [*scene.channels, scene.direct]:
@@ -122,9 +124,28 @@ def test_expired_events_are_an_error_until_the_program_chooses_a_cursor(app, nod
     for channel in [*scene.channels, scene.direct]:
         scene.ada.say(channel, "kept")
     settle(node)
-    shown, saved = scene.read(app, language, cursor, "kept")
-    assert shown == scene.read(app, language, saved, "kept")[0] == [[410, "events_lost", False]]
-    assert scene.read(app, language, "0", "kept")[0] == ["kept"]
+    scene.ada.say(scene.direct, "last")
+    settle(node)
+    shown, saved = scene.read(app, language, cursor, "last")
+    assert shown == ["expired", "kept"] * channels + [[410, "events_lost", False]]
+    assert scene.read(app, language, saved, "last")[0] == ["kept", "last"]
+
+
+@pytest.mark.needs("node")
+@each_client
+def test_dropped_reminder_events_are_no_loss_of_messages(app, node, language):
+    scene = Scene(node)
+    scene.key = scene.bot.call(201, "POST", "/api-keys", {"name": "all"})["key"]
+    path = "/reminders/" + scene.bot.call(201, "POST", "/reminders", {"title": "tea"})["id"]
+    scene.bot.call(200, "PATCH", path, {"title": "seen"})
+    cursor = scene.cursor()
+    for n in range(1010):
+        scene.bot.call(200, "PATCH", path, {"title": str(n)})
+    scene.ada.say(scene.direct, "hello")
+    settle(node)
+    with scene.stream("?cursor=" + cursor) as stream:
+        assert stream.next().name == "stream.gap"
+    assert scene.read(app, language, cursor, "hello")[0] == ["hello"]
 
 
 @pytest.mark.real_time("it needs the buffers of real sockets")

@@ -3,7 +3,7 @@ import { BelfryError, isForeign } from "./errors.js";
 
 const MESSAGE_EVENTS = ["message.created", "message.direct", "message.mentioned"], RECENT_MESSAGES = 10_000;
 const LOST = "Messages may be missing: the events after the cursor have expired, or a restore has undone them. "
-  + 'To go on, pass the cursor "0" for all events that are kept, or none for only new ones';
+  + "The newest cursor is past this gap: start again with it to get the messages that are kept";
 
 /** Oldest first. A channel that the bot cannot view is silent, as it is in the stream. */
 async function* history(api, { id, after, until }, limits) {
@@ -18,13 +18,16 @@ async function* history(api, { id, after, until }, limits) {
   }
 }
 
-/** The stream's cursor passes a gap only when all that it hides has been yielded. */
+/** The stream's cursor passes a gap only when all that can be read of it has been yielded. It also passes a loss,
+ * before the error: else a bot that saves its cursor would fail at each start. */
 async function* allMessages(client, options, limits) {
-  for await (const { event, data } of client.events(options)) {
+  for await (const { event, data, cursor } of client.events(options)) {
     if (MESSAGE_EVENTS.includes(event)) yield data;
     if (event !== "stream.gap") continue;
-    if (!data.channels) throw new BelfryError(410, { code: "events_lost", detail: LOST });
-    for (const channel of data.channels) yield* history(client.api, channel, limits);
+    for (const channel of data.channels ?? []) yield* history(client.api, channel, limits);
+    if (data.messages_kept) continue;
+    await options.onCursor?.(cursor);
+    throw new BelfryError(410, { code: "events_lost", detail: LOST });
   }
 }
 

@@ -88,7 +88,7 @@ class AsyncBelfry:
                        on_cursor: Callable[[str], object] | None = None,
                        idle: float | None = None) -> AsyncGenerator[ChannelMessage, None]:
         me = await self.send("get_me", retry_for=math.inf)
-        reader = MessageReader(self._transport.runtime, self.send, me.body["id"])
+        reader = MessageReader(self._transport.runtime, self.send, me.body["id"], on_cursor)
         events = self.events(cursor=cursor, channels=channels, on_cursor=on_cursor, idle=idle)
         async with contextlib.aclosing(events):
             async for event in events:

@@ -13,7 +13,7 @@ from belfry_client.stream import Event
 
 MESSAGE_EVENTS, RECENT_MESSAGES = ("message.created", "message.direct", "message.mentioned"), 10_000
 LOST = ("Messages may be missing: the events after the cursor have expired, or a restore has undone them. "
-        'To go on, pass the cursor "0" for all events that are kept, or none for only new ones')
+        "The newest cursor is past this gap: start again with it to get the messages that are kept")
 
 
 def fingerprint(text: str) -> str:
@@ -58,10 +58,13 @@ class MessageReader:
     """Turns events into messages, and reads those that the stream has lost from their channel's history.
 
     Call `next` until it returns None before you take another event: only that moves the stream's cursor past a gap.
+    The cursor also passes a loss, before the error: else a bot that saves its cursor would fail at each start.
     """
 
-    def __init__(self, runtime: Runtime, send: Callable[..., Any], own_id: str) -> None:
-        self._runtime, self._send, self._own_id = runtime, send, own_id
+    def __init__(self, runtime: Runtime, send: Callable[..., Any], own_id: str,
+                 on_cursor: Callable[[str], object] | None) -> None:
+        self._runtime, self._send, self._own_id, self._on_cursor = runtime, send, own_id, on_cursor
+        self._loss: Event | None = None
         self._recent: dict[tuple[str, str], None] = {}  # a mention in a followed channel comes twice
         self._messages: deque[ChannelMessage] = deque()
         self._pages: list[tuple[dict[str, str], str]] = []  # by channel: its next page, and the last missed id
@@ -70,10 +73,9 @@ class MessageReader:
         if event.event in MESSAGE_EVENTS:
             self._messages.append(event.data)
         elif event.event == "stream.gap":
-            if "channels" not in event.data:
-                raise BelfryError(410, {"code": "events_lost", "detail": LOST})
+            self._loss = None if event.data.get("messages_kept") else event
             self._pages = [({"id": one["id"], "after": one["after"]}, one["until"])
-                           for one in reversed(event.data["channels"])]
+                           for one in reversed(event.data.get("channels", []))]
 
     async def next(self) -> ChannelMessage | None:
         while self._messages or self._pages:
@@ -81,7 +83,11 @@ class MessageReader:
                 await self._read_page(*self._pages.pop())
             elif self._admits(message := self._messages.popleft()):
                 return message
-        return None
+        if not self._loss:
+            return None
+        if self._on_cursor and self._loss.cursor:
+            await self._runtime.resolve(self._on_cursor(self._loss.cursor))
+        raise BelfryError(410, {"code": "events_lost", "detail": LOST})
 
     async def _read_page(self, parameters: dict[str, str], until: str) -> None:
         """Oldest first. A channel that the bot cannot view is silent, as it is in the stream."""

@@ -104,9 +104,10 @@ class Belfry:
                  idle: float | None = None) -> Generator[ChannelMessage, None, None]:
         """Direct messages, mentions, and the messages of `channels`, except your own and automatic ones.
 
-        Raises BelfryError with the code events_lost if it cannot get those that came after `cursor`.
+        Raises BelfryError with the code events_lost if some may be lost, and `on_cursor` has moved past them.
         """
-        reader = MessageReader(self._transport.runtime, self.send, self.send("get_me", retry_for=math.inf).body["id"])
+        me = self.send("get_me", retry_for=math.inf)
+        reader = MessageReader(self._transport.runtime, self.send, me.body["id"], on_cursor)
         for event in self.events(cursor=cursor, channels=channels, on_cursor=on_cursor, idle=idle):
             reader.add(event)
             while message := finish(reader.next()):
