@@ -12,6 +12,7 @@ from urllib.parse import unquote
 from explorer.comparison.evidence import Evidence, Exchange
 
 ACCOUNT = re.compile(rb'"id":"([0-9a-f-]{36})","username":("(?:[^"\\]|\\.)*")')
+OWNER = re.compile(rb'"owner_id":"([0-9a-f-]{36})"')
 ID_TIME = re.compile(r"(01b[0-9a-f]{5})-?([0-9a-f]{4})")
 BLOCK = re.compile(r"(PUT|DELETE) /v1/users/([^/]+)/block")
 IMPORTS = ("POST /v1/cluster/products/{product}/records", "POST /v1/imported-users")
@@ -37,6 +38,8 @@ class History:
     def _add(self, exchange: Exchange) -> None:
         caller = self.account(exchange.caller)
         self.write_times[caller].add(exchange.time_ms)
+        if owner := OWNER.search(exchange.response):  # a reminder in a shared list belongs to the list's owner
+            self.write_times[owner[1].decode()].add(exchange.time_ms)
         if found := ACCOUNT.search(exchange.response):
             account, name = found[1].decode(), json.loads(found[2]).casefold()
             self.accounts[name] = account
