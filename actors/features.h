@@ -202,6 +202,7 @@ enum {
     MOVED_SLIP_SINCE = 9,       /* a message keeps its destinations in a move to any topic, and in a second death */
     SURE_INTERRUPT_SINCE = 9,   /* a cancellation reaches each running worker, or is refused */
     SURE_SUCCESS_SINCE = 9,     /* each recent success outlasts its message, for those who wait */
+    ROUTED_BURST_SINCE = 9,     /* the event route keeps a burst while its topic takes events */
     ADMIN_LOSS_SINCE = 9,       /* the last demotion or deletion of an administrator is stored */
 };
 

@@ -1,4 +1,7 @@
 /* The rows of the events that wait for the topic, and their bounds. */
+#include <sys/param.h>
+
+#include "actors/features.h"
 #include "actors/routing/inner.h"
 #include "actors/routing/limits.h"
 #include "actors/shared/packed_row.h"
@@ -67,15 +70,20 @@ enum err route_backlog_remove(struct rows *rows, struct route_backlog *backlog, 
     return rows_del(rows, TABLE_ROUTED_EVENT, key_of(number, &key));
 }
 
-enum err route_backlog_append(struct rows *rows, struct bytes event)
+/* Reminders fire in all partitions at once, faster than one topic takes them, so a burst has the larger bound. If the
+ * topic is blocked meanwhile, the backlog only stops growing: one command never drops what the burst has left. */
+enum err route_backlog_append(struct rows *rows, struct bytes event, unsigned known)
 {
     struct route_backlog backlog;
     struct number_key key;
     TRY(route_backlog_load(rows, &backlog));
+    const int64_t factor = known >= ROUTED_BURST_SINCE && backlog.retry_ms == 0 ? LIMIT_ROUTED_BURST_FACTOR : 1;
+    const int64_t count_max = MAX(factor * LIMIT_ROUTED_EVENTS, backlog.count);
+    const int64_t bytes_max = MAX(factor * LIMIT_ROUTED_BYTES, backlog.bytes);
     TRY(rows_put(rows, TABLE_ROUTED_EVENT, key_of(backlog.next++, &key), event));
     backlog.count++;
     backlog.bytes += (int64_t)event.len;
-    while (backlog.count > LIMIT_ROUTED_EVENTS || backlog.bytes > LIMIT_ROUTED_BYTES) {
+    while (backlog.count > count_max || backlog.bytes > bytes_max) {
         struct bytes oldest;
         int64_t number;
         TRY(route_backlog_oldest(rows, &number, &oldest));

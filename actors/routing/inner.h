@@ -65,7 +65,7 @@ extern const struct field route_backlog_fields[];
 
 enum err route_backlog_load(struct rows *rows, struct route_backlog *out) MUST_USE;
 enum err route_backlog_store(struct rows *rows, struct route_backlog *backlog) MUST_USE;
-enum err route_backlog_append(struct rows *rows, struct bytes event) MUST_USE;
+enum err route_backlog_append(struct rows *rows, struct bytes event, unsigned known) MUST_USE;
 /* The event points into its row. Errors: ERR_NOT_FOUND. */
 enum err route_backlog_oldest(struct rows *rows, int64_t *out_number, struct bytes *out_event) MUST_USE;
 enum err route_backlog_find(struct rows *rows, int64_t number, struct bytes *out_event) MUST_USE;

@@ -90,7 +90,7 @@ enum err routed_event_take(struct command_context *ctx, struct id account, struc
     (void)account;
     TRY(field_unpack(routed_parcel_fields, data, &parcel));
     TRY(adopt(ctx, &parcel.route));
-    return route_backlog_append(ctx->rows, parcel.event);
+    return route_backlog_append(ctx->rows, parcel.event, ctx->known);
 }
 
 #define EVENT_SET(member, value) FIELD_SET(routed_event_fields, &event, struct routed_event, member, value)
@@ -107,7 +107,7 @@ static enum err emit(struct command_context *ctx, const struct event_route *rout
     EVENT_SET(data, data);
     field_pack(&packed, routed_event_fields, &event);
     enum err err = partition_of_name(route->topic, ctx->partitions) == ctx->partition
-                       ? route_backlog_append(ctx->rows, buf_bytes(&packed))
+                       ? route_backlog_append(ctx->rows, buf_bytes(&packed), ctx->known)
                        : routed_event_send(ctx, route, buf_bytes(&packed));
     buf_free(&packed);
     return err;
