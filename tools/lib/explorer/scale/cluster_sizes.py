@@ -15,7 +15,7 @@ from harness.client import ok
 from rig.simulation.launcher import BINARY
 
 WORKERS = (1, 4)
-CONSUMERS, JOBS = 48, 100
+CONSUMERS, JOBS = 48, 300
 PACES = ((10, 0.0), (80, 0.0), (40, 0.5))  # jobs a second, and the seconds that each takes
 COMMANDS_MAX, WAIT_S_MAX = 2, 0.5
 
