@@ -495,7 +495,7 @@ def test_data_of_release_0_1_0(monkeypatch):
         cluster.start()
         amy, ben, cat = users = [User(node) for _ in range(3)]
         garden = Community(amy, ben, cat)
-        garden.role(ben, permissions=MANAGE_SPACE | MANAGE_WEBHOOKS)
+        garden.role(ben, rights=MANAGE_SPACE | MANAGE_WEBHOOKS)  # that release's name of `permissions`
         garden.channel("board", private=True)
         hook = ben.call(201, "POST", f"/channels/{garden.general}/webhooks", {"name": "ci"})["address"]
         group, expected = amy.talk(ben, cat), write_searched(garden, ben, cat)

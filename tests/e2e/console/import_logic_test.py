@@ -18,7 +18,7 @@ from harness import Node, wait
 from harness.bulk import post_all
 from harness.hooks import settle
 from harness.settings import ROOT
-from releases import release_binary
+from releases import COMMITS, release_binary
 from shared_lists import ListUser
 
 pytestmark = [pytest.mark.release, pytest.mark.needs("node", "npm")]
@@ -87,12 +87,12 @@ class Console:
 
 
 @contextlib.contextmanager
-def console_of(source, node, folder):
+def console_of(source, node, folder, drivers=Path(__file__).parent):
     """The modules that `source` serves, as a page of `node`."""
     download(source, folder, "import_file.js", "import_send.js", "import_ical.js", "import_todoist.js",
              "reminder_pages.js", "reminder_text.js")
     packages = subprocess.check_output([ROOT / "tools/deps", "--npm"], text=True).strip()
-    script, origin = Path(__file__).with_name("import_page.mjs"), f"http://127.0.0.1:{node.port}"
+    script, origin = drivers / "import_page.mjs", f"http://127.0.0.1:{node.port}"
     with subprocess.Popen(["node", script, folder, origin, packages], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           encoding="utf-8", env={**os.environ, "TZ": "Europe/Paris"}) as process:
         yield Console(node, process)
@@ -581,8 +581,11 @@ def test_what_0_7_0_has_imported_does_not_arrive_twice(console, ada, tmp_path):
     foreign = [task(f"day {n}", text, DATE_LANG=language) for n, (text, language, _) in enumerate(OTHER_LANGUAGES)]
     files = [DENTIST, todoist(*MARKDOWN, *alarmed, *foreign, *PROJECT, columns=ALARM_COLUMNS),
              calendar(*(f"SUMMARY:todo {n}|{one[0]}" for n, one in enumerate(ALARMS + SCHEDULES)), head=WINDOWS_ZONE)]
+    for name in "import_page.mjs", "chat_page.mjs":  # that release's modules take other arguments
+        driver = f"{COMMITS['0.7.0']}:tests/e2e/console/{name}"
+        (tmp_path / name).write_bytes(subprocess.check_output(["git", "-C", ROOT, "show", driver]))
     with contextlib.closing(Node("--partitions", "1", binary=release_binary("0.7.0"))) as old:
-        with console_of(old.start(), console.node, tmp_path) as earlier:
+        with console_of(old.start(), console.node, tmp_path, tmp_path) as earlier:
             assert earlier.store(ada, *files)["stored"] > 90
     again = console.store(ada, *files)["plan"][0]["reminders"]
     assert [one for one in again if not one["isPresent"]] == []

@@ -81,7 +81,8 @@ def test_the_last_release_responds_alike(explore):
 def test_a_change_since_a_release_is_found_without_its_consequences(explore):
     output = explore("--binary", BINARY, "--against=0.3.0", "--all-differences", "--keep-going", "--seed=1",
                      "--only=ChangeMessageVisibility$", "--requests=80", status=1)
-    assert output.count("FINDING") == 1
+    changed = ["sqs POST ChangeMessageVisibility", "PUT /v1/topics/{topic}"]  # a new topic has other defaults
+    assert re.findall(r"^FINDING: .*, (.*)\)$", output, re.M) == changed
     assert re.search(r"request: .*ReceiptHandle.*\n  release:   400 .*MessageNotInflight.*\n  candidate: 200", output)
     assert "ReceiveMessage\t200" in history(output).partition("restarts with the release's data")[2]
 
