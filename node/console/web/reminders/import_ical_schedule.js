@@ -50,13 +50,18 @@ function wallAt(anchor, time) {
 
 const isSkipped = (name, wall) => wallTimeIn(name, instantIn(name, wall)) !== wall
 
+/** Whether the zone's clocks go forward at this time, or within the next day. */
+function precedesGap(zone, wall) {
+  const [before, at, after] = [-DAY_MS, 0, DAY_MS].map(shift => zone.instantOf(wall + shift) - shift)
+  return at === before && after < before
+}
+
 /** A series takes its time of day from its first instant. If a clock change skips that time, 02:30 has become 03:30,
  * so the rule must name it. */
 function withSkippedTime(rule, { isDay, zone }, wall) {
-  if (isDay || /HOURLY|BYHOUR/.test(rule)) return rule
-  const [before, at, after] = [-DAY_MS, 0, DAY_MS].map(shift => zone.instantOf(wall + shift) - shift)
-  const usual = wallTimeIn(zone.name, before - DAY_MS) + DAY_MS // a converted zone has another clock than `wall`
-  if (at !== before || after >= before || !isSkipped(zone.name, usual)) return rule
+  if (isDay || /HOURLY|BYHOUR/.test(rule) || !precedesGap(zone, wall)) return rule
+  const usual = wallTimeIn(zone.name, zone.instantOf(wall - DAY_MS)) + DAY_MS // a converted zone has another clock
+  if (!isSkipped(zone.name, usual)) return rule
   const clock = new Date(usual), minute = rule.includes("BYMINUTE") ? "" : ";BYMINUTE=" + clock.getUTCMinutes()
   return `${rule.replace(/;+$/, "")};BYHOUR=${clock.getUTCHours()}${minute}`
 }
@@ -118,6 +123,9 @@ export function readSchedule(task, todo, closed, timeOf) {
     series = false
   }
   if (series === null) return false
+  // Releases up to 0.8.0 stored another time for a skipped hour.
+  task.hasLooseDate = series && /BYHOUR/.test(series.recurrence) && !/BYHOUR/.test(rule) ||
+    due?.zone.remark === "importConvertedZone" && precedesGap(due.zone, due.wall)
   if (series) Object.assign(task.fields, series)
   else if (written) task.keepInNote(written, "importNoRule")
   return true
