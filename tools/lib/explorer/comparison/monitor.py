@@ -37,6 +37,7 @@ CHANGES_CONTACTS = re.compile(r"(\S+ )?(POST|PUT|PATCH|DELETE) .*/(friends|block
 RELAY_S = 0.1
 SHOWS_ROW_SIZES = "GET /v1/cluster/storage"  # each build writes its own rows, so both report on the release's
 JOB_STREAM = "GET /v1/topics/{topic}/groups/{group}/stream"
+SET_PIPELINE = "PUT /v1/cluster/chat-pipeline"
 FAILING_URL = re.compile(re.escape(mocks.ORIGIN) + r"/[45]\d\d")
 
 
@@ -49,6 +50,12 @@ def _remove_jitter(request: Request) -> None:
             parent[key] = 0
         elif isinstance(parent[key], str):
             parent[key] = FAILING_URL.sub(mocks.ORIGIN + "/200", parent[key])
+
+
+def _make_pipeline_strict(request: Request) -> None:
+    """Where 0.8.0 bypasses a stage, later releases do not, and the messages would differ for the rest of the run."""
+    if request.operation.name == SET_PIPELINE and isinstance(request.body, dict) and not request.body.get("strict"):
+        request.body["strict"] = True
 
 
 class ComparingMonitor(Monitor):
@@ -103,6 +110,7 @@ class ComparingMonitor(Monitor):
 
     def _send_to_both(self, request: Request, credentials: dict[str, str], caller: str) -> Response:
         _remove_jitter(request)
+        _make_pipeline_strict(request)
         if SHOWS_BACKGROUND_WORK.fullmatch(request.operation.name):
             time.sleep(BACKGROUND_S)
         elif request.operation.name == SHOWS_ROW_SIZES and self.last_operation != SHOWS_ROW_SIZES:
