@@ -201,7 +201,8 @@ export class Belfry {
   signOut(limits?: Limits): Promise<void>;
   /** The account's events, each once and in order, through failures of nodes. */
   events(options?: StreamOptions): AsyncGenerator<Event>;
-  /** Direct messages, mentions, and the messages of `channels`, except your own and automatic ones. */
+  /** Direct messages, mentions, and the messages of `channels`, except your own and automatic ones.
+   * Throws a BelfryError with the code events_lost if some may be lost, and `onCursor` has moved past them. */
   messages(options?: StreamOptions): AsyncGenerator<ChannelMessage>;
   /** Sends each text at most once in reply to a message. Of replies with `once`, only the first is sent. */
   reply(message: ChannelMessage, text: string, options?: { once?: boolean } & Limits): Promise<ChannelMessage>;

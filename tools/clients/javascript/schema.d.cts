@@ -2139,6 +2139,15 @@ export interface components {
           joined_at?: string;
           /** Format: int64 */
           joined_ms?: number;
+          past_roles?: {
+            /** Format: int64 */
+            inherited_ms: number;
+            roles: {
+              /** Format: uuid */
+              role: string;
+              restriction?: boolean;
+            }[];
+          }[];
         };
         ban?: {
           who: {
@@ -2166,6 +2175,15 @@ export interface components {
           joined_at?: string;
           /** Format: int64 */
           joined_ms?: number;
+          past_roles?: {
+            /** Format: int64 */
+            inherited_ms: number;
+            roles: {
+              /** Format: uuid */
+              role: string;
+              restriction?: boolean;
+            }[];
+          }[];
         };
         file?: {
           /** Format: uuid */
@@ -2228,6 +2246,39 @@ export interface components {
           emoji: string;
         };
         end?: boolean;
+        seal?: {
+          /** Format: uuid */
+          channel: string;
+          /** Format: int64 */
+          sealed_ms: number;
+          /** Format: int64 */
+          from_ms: number;
+          viewers: {
+            /** Format: uuid */
+            role: string;
+            /** Format: int64 */
+            from_ms: number;
+          }[];
+          path: {
+            overrides: {
+              /** Format: uuid */
+              role: string;
+              allow: number;
+              deny: number;
+              /** Format: int64 */
+              from_ms: number;
+              /** Format: int64 */
+              again_ms: number;
+              member?: {
+                /** Format: uuid */
+                id: string;
+                username: string;
+              };
+            }[];
+            /** Format: int64 */
+            from_ms: number;
+          }[];
+        };
       }[];
     };
     Import: {
@@ -2388,6 +2439,15 @@ export interface components {
           joined_at?: string;
           /** Format: int64 */
           joined_ms?: number;
+          past_roles?: {
+            /** Format: int64 */
+            inherited_ms: number;
+            roles: {
+              /** Format: uuid */
+              role: string;
+              restriction?: boolean;
+            }[];
+          }[];
         };
         ban?: {
           who: {
@@ -2415,6 +2475,15 @@ export interface components {
           joined_at?: string;
           /** Format: int64 */
           joined_ms?: number;
+          past_roles?: {
+            /** Format: int64 */
+            inherited_ms: number;
+            roles: {
+              /** Format: uuid */
+              role: string;
+              restriction?: boolean;
+            }[];
+          }[];
         };
         file?: {
           /** Format: uuid */
@@ -2477,6 +2546,39 @@ export interface components {
           emoji: string;
         };
         end?: boolean;
+        seal?: {
+          /** Format: uuid */
+          channel: string;
+          /** Format: int64 */
+          sealed_ms: number;
+          /** Format: int64 */
+          from_ms: number;
+          viewers: {
+            /** Format: uuid */
+            role: string;
+            /** Format: int64 */
+            from_ms: number;
+          }[];
+          path: {
+            overrides: {
+              /** Format: uuid */
+              role: string;
+              allow: number;
+              deny: number;
+              /** Format: int64 */
+              from_ms: number;
+              /** Format: int64 */
+              again_ms: number;
+              member?: {
+                /** Format: uuid */
+                id: string;
+                username: string;
+              };
+            }[];
+            /** Format: int64 */
+            from_ms: number;
+          }[];
+        };
       }[];
       next_cursor?: string;
     };
@@ -2574,6 +2676,8 @@ export interface components {
           children?: string;
         };
       }[];
+      origin_destinations?: string[];
+      has_died_again?: boolean;
     };
     ExportedMessagePage: {
       items: components["schemas"]["ExportedMessage"][];
@@ -2685,6 +2789,8 @@ export interface components {
           children?: string;
         };
       }[];
+      origin_destinations?: string[];
+      has_died_again?: boolean;
       /** Format: int64 */
       sequence: number;
     };
@@ -4435,6 +4541,15 @@ export interface components {
       id?: string;
       data: {
         reason: string;
+        messages_kept?: boolean;
+        channels?: {
+          /** Format: uuid */
+          id: string;
+          /** Format: uuid */
+          after: string;
+          /** Format: uuid */
+          until: string;
+        }[];
       };
     };
     EventStreamPosition: {

@@ -1508,6 +1508,8 @@ ExportedMessage = TypedDict('ExportedMessage', {
     'order_digest': NotRequired['str'],
     'metadata': NotRequired['ExportedMessageMetadata'],
     'jobs': NotRequired['list[ExportedMessageJobsItem]'],
+    'origin_destinations': NotRequired['list[str]'],
+    'has_died_again': NotRequired['bool'],
 })
 ExportedMessagePage = TypedDict('ExportedMessagePage', {
     'items': 'list[ExportedMessage]',
@@ -1541,6 +1543,8 @@ ImportedMessage = TypedDict('ImportedMessage', {
     'order_digest': NotRequired['str'],
     'metadata': NotRequired['ImportedMessageMetadata'],
     'jobs': NotRequired['list[ImportedMessageJobsItem]'],
+    'origin_destinations': NotRequired['list[str]'],
+    'has_died_again': NotRequired['bool'],
     'sequence': 'int',
 })
 ImportedMessages = TypedDict('ImportedMessages', {
@@ -2538,6 +2542,7 @@ SpaceImportItemsItemsItem = TypedDict('SpaceImportItemsItemsItem', {
     'message': NotRequired['SpaceImportItemsItemsItemMessage'],
     'reaction': NotRequired['SpaceImportItemsItemsItemReaction'],
     'end': NotRequired['bool'],
+    'seal': NotRequired['SpaceImportItemsItemsItemSeal'],
 })
 SpaceImportItemsItemsItemSpace = TypedDict('SpaceImportItemsItemsItemSpace', {
     'format': 'int',
@@ -2592,12 +2597,21 @@ SpaceImportItemsItemsItemLeaver = TypedDict('SpaceImportItemsItemsItemLeaver', {
     'roles': 'list[SpaceImportItemsItemsItemLeaverRolesItem]',
     'joined_at': NotRequired['str'],
     'joined_ms': NotRequired['int'],
+    'past_roles': NotRequired['list[SpaceImportItemsItemsItemLeaverPastRolesItem]'],
 })
 SpaceImportItemsItemsItemLeaverWho = TypedDict('SpaceImportItemsItemsItemLeaverWho', {
     'id': 'str',
     'username': 'str',
 })
 SpaceImportItemsItemsItemLeaverRolesItem = TypedDict('SpaceImportItemsItemsItemLeaverRolesItem', {
+    'role': 'str',
+    'restriction': NotRequired['bool'],
+})
+SpaceImportItemsItemsItemLeaverPastRolesItem = TypedDict('SpaceImportItemsItemsItemLeaverPastRolesItem', {
+    'inherited_ms': 'int',
+    'roles': 'list[SpaceImportItemsItemsItemLeaverPastRolesItemRolesItem]',
+})
+SpaceImportItemsItemsItemLeaverPastRolesItemRolesItem = TypedDict('SpaceImportItemsItemsItemLeaverPastRolesItemRolesItem', {
     'role': 'str',
     'restriction': NotRequired['bool'],
 })
@@ -2616,12 +2630,21 @@ SpaceImportItemsItemsItemMember = TypedDict('SpaceImportItemsItemsItemMember', {
     'roles': 'list[SpaceImportItemsItemsItemMemberRolesItem]',
     'joined_at': NotRequired['str'],
     'joined_ms': NotRequired['int'],
+    'past_roles': NotRequired['list[SpaceImportItemsItemsItemMemberPastRolesItem]'],
 })
 SpaceImportItemsItemsItemMemberWho = TypedDict('SpaceImportItemsItemsItemMemberWho', {
     'id': 'str',
     'username': 'str',
 })
 SpaceImportItemsItemsItemMemberRolesItem = TypedDict('SpaceImportItemsItemsItemMemberRolesItem', {
+    'role': 'str',
+    'restriction': NotRequired['bool'],
+})
+SpaceImportItemsItemsItemMemberPastRolesItem = TypedDict('SpaceImportItemsItemsItemMemberPastRolesItem', {
+    'inherited_ms': 'int',
+    'roles': 'list[SpaceImportItemsItemsItemMemberPastRolesItemRolesItem]',
+})
+SpaceImportItemsItemsItemMemberPastRolesItemRolesItem = TypedDict('SpaceImportItemsItemsItemMemberPastRolesItemRolesItem', {
     'role': 'str',
     'restriction': NotRequired['bool'],
 })
@@ -2670,6 +2693,33 @@ SpaceImportItemsItemsItemReactionWho = TypedDict('SpaceImportItemsItemsItemReact
     'id': 'str',
     'username': 'str',
 })
+SpaceImportItemsItemsItemSeal = TypedDict('SpaceImportItemsItemsItemSeal', {
+    'channel': 'str',
+    'sealed_ms': 'int',
+    'from_ms': 'int',
+    'viewers': 'list[SpaceImportItemsItemsItemSealViewersItem]',
+    'path': 'list[SpaceImportItemsItemsItemSealPathItem]',
+})
+SpaceImportItemsItemsItemSealViewersItem = TypedDict('SpaceImportItemsItemsItemSealViewersItem', {
+    'role': 'str',
+    'from_ms': 'int',
+})
+SpaceImportItemsItemsItemSealPathItem = TypedDict('SpaceImportItemsItemsItemSealPathItem', {
+    'overrides': 'list[SpaceImportItemsItemsItemSealPathItemOverridesItem]',
+    'from_ms': 'int',
+})
+SpaceImportItemsItemsItemSealPathItemOverridesItem = TypedDict('SpaceImportItemsItemsItemSealPathItemOverridesItem', {
+    'role': 'str',
+    'allow': 'int',
+    'deny': 'int',
+    'from_ms': 'int',
+    'again_ms': 'int',
+    'member': NotRequired['SpaceImportItemsItemsItemSealPathItemOverridesItemMember'],
+})
+SpaceImportItemsItemsItemSealPathItemOverridesItemMember = TypedDict('SpaceImportItemsItemsItemSealPathItemOverridesItemMember', {
+    'id': 'str',
+    'username': 'str',
+})
 SpaceExportItemsItem = TypedDict('SpaceExportItemsItem', {
     'space': NotRequired['SpaceExportItemsItemSpace'],
     'role': NotRequired['SpaceExportItemsItemRole'],
@@ -2682,6 +2732,7 @@ SpaceExportItemsItem = TypedDict('SpaceExportItemsItem', {
     'message': NotRequired['SpaceExportItemsItemMessage'],
     'reaction': NotRequired['SpaceExportItemsItemReaction'],
     'end': NotRequired['bool'],
+    'seal': NotRequired['SpaceExportItemsItemSeal'],
 })
 SpaceExportItemsItemSpace = TypedDict('SpaceExportItemsItemSpace', {
     'format': 'int',
@@ -2736,12 +2787,21 @@ SpaceExportItemsItemLeaver = TypedDict('SpaceExportItemsItemLeaver', {
     'roles': 'list[SpaceExportItemsItemLeaverRolesItem]',
     'joined_at': NotRequired['str'],
     'joined_ms': NotRequired['int'],
+    'past_roles': NotRequired['list[SpaceExportItemsItemLeaverPastRolesItem]'],
 })
 SpaceExportItemsItemLeaverWho = TypedDict('SpaceExportItemsItemLeaverWho', {
     'id': 'str',
     'username': 'str',
 })
 SpaceExportItemsItemLeaverRolesItem = TypedDict('SpaceExportItemsItemLeaverRolesItem', {
+    'role': 'str',
+    'restriction': NotRequired['bool'],
+})
+SpaceExportItemsItemLeaverPastRolesItem = TypedDict('SpaceExportItemsItemLeaverPastRolesItem', {
+    'inherited_ms': 'int',
+    'roles': 'list[SpaceExportItemsItemLeaverPastRolesItemRolesItem]',
+})
+SpaceExportItemsItemLeaverPastRolesItemRolesItem = TypedDict('SpaceExportItemsItemLeaverPastRolesItemRolesItem', {
     'role': 'str',
     'restriction': NotRequired['bool'],
 })
@@ -2760,12 +2820,21 @@ SpaceExportItemsItemMember = TypedDict('SpaceExportItemsItemMember', {
     'roles': 'list[SpaceExportItemsItemMemberRolesItem]',
     'joined_at': NotRequired['str'],
     'joined_ms': NotRequired['int'],
+    'past_roles': NotRequired['list[SpaceExportItemsItemMemberPastRolesItem]'],
 })
 SpaceExportItemsItemMemberWho = TypedDict('SpaceExportItemsItemMemberWho', {
     'id': 'str',
     'username': 'str',
 })
 SpaceExportItemsItemMemberRolesItem = TypedDict('SpaceExportItemsItemMemberRolesItem', {
+    'role': 'str',
+    'restriction': NotRequired['bool'],
+})
+SpaceExportItemsItemMemberPastRolesItem = TypedDict('SpaceExportItemsItemMemberPastRolesItem', {
+    'inherited_ms': 'int',
+    'roles': 'list[SpaceExportItemsItemMemberPastRolesItemRolesItem]',
+})
+SpaceExportItemsItemMemberPastRolesItemRolesItem = TypedDict('SpaceExportItemsItemMemberPastRolesItemRolesItem', {
     'role': 'str',
     'restriction': NotRequired['bool'],
 })
@@ -2811,6 +2880,33 @@ SpaceExportItemsItemReaction = TypedDict('SpaceExportItemsItemReaction', {
     'emoji': 'str',
 })
 SpaceExportItemsItemReactionWho = TypedDict('SpaceExportItemsItemReactionWho', {
+    'id': 'str',
+    'username': 'str',
+})
+SpaceExportItemsItemSeal = TypedDict('SpaceExportItemsItemSeal', {
+    'channel': 'str',
+    'sealed_ms': 'int',
+    'from_ms': 'int',
+    'viewers': 'list[SpaceExportItemsItemSealViewersItem]',
+    'path': 'list[SpaceExportItemsItemSealPathItem]',
+})
+SpaceExportItemsItemSealViewersItem = TypedDict('SpaceExportItemsItemSealViewersItem', {
+    'role': 'str',
+    'from_ms': 'int',
+})
+SpaceExportItemsItemSealPathItem = TypedDict('SpaceExportItemsItemSealPathItem', {
+    'overrides': 'list[SpaceExportItemsItemSealPathItemOverridesItem]',
+    'from_ms': 'int',
+})
+SpaceExportItemsItemSealPathItemOverridesItem = TypedDict('SpaceExportItemsItemSealPathItemOverridesItem', {
+    'role': 'str',
+    'allow': 'int',
+    'deny': 'int',
+    'from_ms': 'int',
+    'again_ms': 'int',
+    'member': NotRequired['SpaceExportItemsItemSealPathItemOverridesItemMember'],
+})
+SpaceExportItemsItemSealPathItemOverridesItemMember = TypedDict('SpaceExportItemsItemSealPathItemOverridesItemMember', {
     'id': 'str',
     'username': 'str',
 })
@@ -3132,6 +3228,13 @@ AccountEventValue___________________________ = TypedDict('AccountEventValue_____
 })
 AccountEventValue___________________________Data = TypedDict('AccountEventValue___________________________Data', {
     'reason': 'str',
+    'messages_kept': NotRequired['bool'],
+    'channels': NotRequired['list[AccountEventValue___________________________DataChannelsItem]'],
+})
+AccountEventValue___________________________DataChannelsItem = TypedDict('AccountEventValue___________________________DataChannelsItem', {
+    'id': 'str',
+    'after': 'str',
+    'until': 'str',
 })
 AccountEventValue____________________________ = TypedDict('AccountEventValue____________________________', {
     'event': "Literal['stream.position']",
