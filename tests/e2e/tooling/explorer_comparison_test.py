@@ -361,6 +361,7 @@ def test_the_whole_body_may_be_the_list_with_unmatched_items(new, is_covered):
 def test_an_item_whose_id_has_no_partner_yet_is_not_unmatched():
     entry = Entry("corrected", "why", "POST /x", "body", old=".", unmatched_items=True)
     assert is_expected(entry, [{"id": A, "title": "shown"}, {"id": C, "title": "gone"}], [{"id": B, "title": "shown"}])
+    assert is_expected(entry, [{"id": A, "by": {}}, {"id": C, "title": "gone"}], [{"id": B, "by": {"added": 1}}])
 
 
 def test_each_entry_has_a_kind_and_a_reason_and_is_narrow():

@@ -29,6 +29,9 @@ def _identity(item: Any) -> Any:
 
 
 def _without_ids(item: Any) -> str:
+    """Also without embedded objects, which may refer to an unmatched item."""
+    if isinstance(item, dict) and _identity(item) is not item:
+        item = {name: value for name, value in item.items() if not isinstance(value, dict)}
     return ID.sub("", json.dumps(item))
 
 
