@@ -19,7 +19,7 @@ PEERS = [Rabbitmq, Nats, SyncedNats]
 RATE = 100
 HINTED_S = 2  # enough for a median
 WARM_UP_S, RECEIVE_WARM_UP_S = 0.3, 0.1
-SINGLE_RECEIVES_MAX_PER_S = 40_000
+BATCH, BATCH_CLIENTS = 100, 8
 
 
 def add_flags(add: AddFlag) -> None:
@@ -42,32 +42,31 @@ def delivery(trial: Trial) -> Figures:
     yield f"delivery latency with leader hints at {RATE}/s: p50, ms", result["p50_ms"]
 
 
-def receive(how: str, batch: int, consumers: int, trial: Trial) -> Figures:
+def receive(trial: Trial) -> Figures:
     """Publishes a backlog for at most the round's time, and receives until it is gone or that time is over again."""
     servers = trial.kept(Servers)
-    queue, count = trial.queue(servers), min(trial.options.fill, SINGLE_RECEIVES_MAX_PER_S * batch * trial.seconds)
-    count = queue.load("publish", batch=100, count=count, warm_up=0, seconds=trial.seconds)["confirmed"]
+    queue = trial.queue(servers)
+    count = queue.load("publish", batch=BATCH, count=trial.options.fill, warm_up=0, seconds=trial.seconds)["confirmed"]
     queue.check_stored()
     servers.drain()
     with servers.metered() as usage:
-        result = queue.load("receive", batch=batch, consumers=consumers, count=count, warm_up=RECEIVE_WARM_UP_S,
+        result = queue.load("receive", batch=BATCH, consumers=BATCH_CLIENTS, count=count, warm_up=RECEIVE_WARM_UP_S,
                             seconds=trial.seconds)
-    yield f"messages received {how}/s", result["messages"] / result["seconds"]
-    yield f"receive {how}: CPU, µs", 1e6 * usage.cpu_seconds / max(result["received"], 1)
+    yield f"messages received by {BATCH}/s", result["messages"] / result["seconds"]
+    yield f"receive by {BATCH}: CPU, µs", 1e6 * usage.cpu_seconds / max(result["received"], 1)
 
 
-def publish(how: str, batch: int, publishers: int, trial: Trial) -> Figures:
+def publish(trial: Trial) -> Figures:
     servers = trial.kept(Servers)
     queue = trial.queue(servers)
     with servers.metered() as usage:
-        result = queue.load("publish", batch=batch, size=VALUE_BYTES, publishers=publishers, warm_up=WARM_UP_S,
+        result = queue.load("publish", batch=BATCH, size=VALUE_BYTES, publishers=BATCH_CLIENTS, warm_up=WARM_UP_S,
                             seconds=trial.seconds)
     queue.check_stored()
-    yield f"messages published {how}/s", result["messages"] / result["seconds"]
-    yield f"publish {how}: CPU, µs", 1e6 * usage.cpu_seconds / result["confirmed"]
-    yield f"publish {how}: disk bytes per byte", usage.written_bytes / result["confirmed"] / VALUE_BYTES
-    if batch > 1:
-        yield "memory of a server with a backlog, MiB", servers.memory_mib()
+    yield f"messages published by {BATCH}/s", result["messages"] / result["seconds"]
+    yield f"publish by {BATCH}: CPU, µs", 1e6 * usage.cpu_seconds / result["confirmed"]
+    yield f"publish by {BATCH}: disk bytes per byte", usage.written_bytes / result["confirmed"] / VALUE_BYTES
+    yield "memory of a server with a backlog, MiB", servers.memory_mib()
 
 
 def publish_objects(name: str, size: int, publishers: int, trial: Trial, aged: Queue | None = None) -> Figures:
@@ -97,10 +96,7 @@ def publish_while_keys_expire(trial: Trial) -> Figures:
 
 # The rows that store most come last, so that the others find their state in memory.
 ROWS = [tails.row("delivery", delivery, PEERS),
-        Row("receive_1", functools.partial(receive, "singly", 1, 64), PEERS, seconds=3),
-        Row("receive_100", functools.partial(receive, "by 100", 100, 8), PEERS, seconds=3),
-        Row("publish_1", functools.partial(publish, "singly", 1, 64), PEERS, seconds=5),
-        Row("publish_100", functools.partial(publish, "by 100", 100, 8), PEERS, seconds=5),
-        Row("keyed_4k", functools.partial(publish_objects, "4 KiB", 4096, 32), PEERS, seconds=5),
+        Row("receive_100", receive, PEERS, seconds=3),
+        Row("publish_100", publish, PEERS, seconds=5),
         Row("keyed_64k", functools.partial(publish_objects, "64 KiB", 65536, 32), PEERS, seconds=5),
         Row("keyed_1", publish_while_keys_expire, PEERS, seconds=5, order=Order.CONSECUTIVE)]

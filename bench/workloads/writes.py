@@ -11,6 +11,7 @@ import random
 import signal
 import threading
 import time
+import weakref
 from collections.abc import Iterator
 
 from core import loads, tails
@@ -18,7 +19,7 @@ from core.belfry import Belfry
 from core.flags import AddFlag, natural
 from core.requests import VALUE_BYTES
 from core.servers import Store, Usage, check_stored
-from core.trial import Figures, Order, Row, Trial
+from core.trial import Figures, Row, Trial
 from harness.eviction import evict_pages
 from peers.etcd import Etcd, QuickEtcd
 from peers.postgresql import Postgresql
@@ -31,6 +32,7 @@ KEYED_S, FLUSHED_S = 30, 35
 FAILOVERS = 9
 AGE_MARGIN = 13 / 12  # request ids live as long as the keys of publishes, and their expiry must be under way
 WRITERS, RETRY_MS, FAULT_AT_S, WRITING_S = 16, 100, 0.5, 1.5
+FILLED: weakref.WeakSet[Store] = weakref.WeakSet()
 
 
 def add_flags(add: AddFlag) -> None:
@@ -131,8 +133,10 @@ def dated_routes(trial: Trial, store: Store) -> loads.Routes:
     return {port: writes[i::store.count] for i, port in enumerate(store.ports)}
 
 
-def aging_seconds(trial: Trial) -> int:
-    return max(round(AGE_MARGIN * int(trial.options.age_seconds)), 1)
+def age(trial: Trial, store: Store, routes: loads.Routes) -> loads.Result:
+    """Loads the store until request ids expire. By then, what the previous system has left behind has expired too."""
+    FILLED.add(store)
+    return load_with_checkpoint(trial, store, routes, max(round(AGE_MARGIN * int(trial.options.age_seconds)), 1))
 
 
 @contextlib.contextmanager
@@ -154,13 +158,13 @@ def evicting(store: Store, pages: int) -> Iterator[None]:
 
 
 def dated_latency(trial: Trial) -> Figures:
-    """The warm-up fills the store as `write_keyed` does. In each round, belfry flushes each partition."""
+    """On the store that `write_keyed` has filled, or else the warm-up. In each round, belfry flushes each partition."""
     store = trial.kept(Store)
     routes = dated_routes(trial, store)
     with evicting(store, trial.options.evict_pages):
-        if trial.is_warm_up:
-            load_with_checkpoint(trial, store, routes, aging_seconds(trial))
-            store.drain()
+        if store not in FILLED:
+            age(trial, store, routes)
+        store.drain()
         yield from latency(trial, "dated write", store, routes, DATED_RATE)
 
 
@@ -168,7 +172,7 @@ def write_keyed(trial: Trial) -> Figures:
     """The round continues an equal load, which has verified all tokens, and whose request ids expire meanwhile."""
     store = trial.kept(Store)
     routes, before = dated_routes(trial, store), store.stored_writes()
-    aging = load_with_checkpoint(trial, store, routes, aging_seconds(trial))
+    aging = age(trial, store, routes)
     with store.metered_steadily() as usage:
         result = load_with_checkpoint(trial, store, routes, trial.seconds)
     check_stored(aging.succeeded + result.succeeded, lambda: store.stored_writes() - before)
@@ -198,5 +202,5 @@ ROWS = [Row("write_alone", write_alone, [Postgresql, Valkey], seconds=3),
         Row("read", read, CLUSTERS, seconds=3),
         tails.row("write_latency", write_latency, CLUSTERS),
         Row("write", write, CLUSTERS, seconds=5),
-        Row("write_keyed", write_keyed, [Postgresql], rounds=1, seconds=KEYED_S, order=Order.CONSECUTIVE),
+        Row("write_keyed", write_keyed, [Postgresql], rounds=1, seconds=KEYED_S),
         Row("dated_latency", dated_latency, [Postgresql], rounds=3, seconds=FLUSHED_S, warm_up_seconds=1)]
