@@ -104,7 +104,7 @@ class Life:
         """A flag in a drop-in is beyond the package's reach, so the node must go on as it is."""
         machine, drop_in = self.site.members[0], "/etc/systemd/system/belfry.service.d/flags.conf"
         process = "systemctl show --value -p MainPID belfry"
-        before = machine.sh(process)
+        before, warnings = machine.sh(process), machine.journal().count("backup increment failed")
         machine.sh(f"printf '[Service]\\nExecStart=\\nExecStart=/usr/bin/belfry serve --config {CONFIG} --sqs-exact\\n'"
                    f" >{drop_in}")
         with self.under_writes():
@@ -113,6 +113,7 @@ class Life:
             assert machine.sh(process) == before
             machine.sh(f"rm {drop_in}; dpkg --configure belfry; until belfry status; do sleep 1; done")
         assert machine.sh(process) != before
+        assert machine.journal().count("backup increment failed") == warnings, "a stop leaves the writer running"
         assert machine.sh("dpkg --audit; systemctl list-units --all --no-legend 'belfry-*'; ls /run | grep belfry-"
                           " || true") == ""
 
