@@ -9,10 +9,14 @@
 #include "node/membership/statuses.h"
 #include "node/peers/peers.h"
 
+enum { CONNECTING_MS = 5000 };
+
 /* A survivor's backup has only what it knows to be committed. After a power cut, its log can have much more. */
 static void advise_without_majority(struct node *node, struct buf *out)
 {
-    if (layout_is_sharded(node) || node->config.gateway) {
+    if (clock_boot_ms(node->clock) < node->boot_ms + CONNECTING_MS) {
+        buf_add_lit(out, "This node has just started, and is still connecting: wait a few seconds.");
+    } else if (layout_is_sharded(node) || node->config.gateway) {
         buf_add_lit(out, "Some partitions have no majority: start these nodes, or repair the network to them. If "
                          "they are permanently lost, keep the others running and try `belfry backup --partial`, or "
                          "restore an earlier backup: this node does not hold all data. Restore with --with-log and "

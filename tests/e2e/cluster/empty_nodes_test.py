@@ -180,3 +180,14 @@ def test_a_set_that_starts_before_its_shares_are_restored(site, tmp_path, late_s
     site.wait_refused(late[1], late[2])
     mount(*late[1:])
     site.assert_whole()
+
+
+def test_a_node_that_has_just_started_advises_no_recovery():
+    with Cluster(3, "--partitions", "1") as cluster:
+        cluster.stop_all()
+        cluster.launch(0)
+
+        def advice():
+            return belfry("status", "--data", cluster.nodes[0].data).stdout.partition("Unreachable: ")[2]
+        assert "has just started" in wait("it misses the others", advice)
+        wait("it advises a recovery", lambda: "Writes need a majority" in advice(), 30, 0.5)
