@@ -116,7 +116,7 @@ def repair(trial: Trial) -> Figures:
 
 
 def upgrade(trial: Trial) -> Figures:
-    """From release 0.6.0, one node after the other. The hot user is at the two that stay up."""
+    """From the release that wrote the state, one node after the other. The hot user is at the two that stay up."""
     with contextlib.ExitStack() as stack:
         system = ColdBelfry(trial, stack, 3, binary=programs.binary_of(trial.options.seeded_by))
 

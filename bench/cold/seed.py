@@ -11,13 +11,13 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from core import programs, progress
+from core import ROOT, programs, progress
 from core.belfry import Belfry
 from core.peers import INSTALLED
 from core.requests import Request, post, random_text, send, sign_in, sign_up
 from harness.hooks import post_as_operator
 
-RELEASE = "0.6.0"
+RELEASE = (ROOT / "tools/lib/testing/releases.txt").read_text().splitlines()[-1].split()[0]
 CACHE = INSTALLED.with_name("cold")
 SMALL_MB, FULL_MB = 250, 2090
 TOPICS = [f"jobs{n}" for n in range(4)]

@@ -9,7 +9,7 @@ load, and `idle_sockets` posts messages beside listeners of other channels. Size
 
 examples:
   sudo bench/run scale --rows scale --works mix
-  sudo bench/run scale --rows scale,traffic --works mix --nodes 12 --rounds 9 --against 0.7.0
+  sudo bench/run scale --rows scale,traffic --works mix --nodes 12 --rounds 9 --against 0.8.0
   sudo bench/run scale --rows scale --nodes 3,9 --works writes --quota 0.1
   bench/run scale --rows users,idle_sockets
 """
