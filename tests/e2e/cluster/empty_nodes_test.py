@@ -90,9 +90,10 @@ def test_a_new_disk_waits_while_another_node_of_its_set_is_down(site):
     site.write()
     unmount(site.b)
     assert f"address: {', '.join(map(str, sorted(site.lost)))}." in site.wait_refused(site.b, site.a)
-    advice = site.wait_advice("has another data directory")
-    assert "empty data directory" not in advice
-    assert "--with-log" in advice and "--with-log" in site.wait_refused(site.b, site.a)
+    assert "empty data directory" not in site.wait_advice("has another data directory")
+    advice = site.wait_advice("--with-log")  # a node that has just started advises no recovery
+    assert "has another data directory" in advice and "empty data directory" not in advice
+    assert "--with-log" in site.wait_refused(site.b, site.a)
     site.wait("the other set is ready", lambda: all(node.is_ready() for node in site.survivors))
     site.a.launch()
     site.assert_whole()
