@@ -26,7 +26,7 @@ from explorer.vocabulary import totp
 from harness import Response, cli
 
 RELEASE_HISTORY_FILE = "release-requests.log"
-RESYNCHRONIZATIONS_MAX = 300
+RESYNCHRONIZATIONS_MAX = 1500  # each new topic can take one, since its defaults differ
 BACKGROUND_S = 2  # a node looks for emails to send once a second, and each node at another moment
 TOTP_SECRET, TOTP_PERIOD_S = re.compile("[A-Z2-7]{32}"), 30
 CODE_PADDING = "- \t\r\n\u00a0\u202f\u3000"
