@@ -641,7 +641,7 @@ static enum err redrive_sent(struct procedure *p)
 static enum err purge_sent(struct procedure *p)
 {
     const struct client *st = p->state;
-    if (p->err == ERR_PRECONDITION_FAILED) {
+    if (p->err == ERR_PRECONDITION_FAILED && FIELD_HAS(dead_ask_fields, &st->dead, struct dead_ask, if_died)) {
         return reply_limit(p->reply, p->arena, p->err,
                            "A job has died meanwhile: count again. %lld of the counted dead letters are deleted",
                            (long long)st->count);

@@ -92,6 +92,13 @@ def test_a_job_that_overtakes_a_deletion_refuses_it(held, rest):
     assert topic.get("/groups/g")["dead_letters" if "died" in rest else "depth"] == 1
 
 
+def test_a_failed_header_is_not_blamed_on_a_death(owner):
+    topic = Topic(owner)
+    expect(owner.put(topic.path + "/groups/g", {}), 201)
+    refused = owner.request("DELETE", topic.path + "/groups/g/dead-letters", headers={"If-None-Match": "*"})
+    assert "If-None-Match" in expect(refused, 412)["detail"]
+
+
 def test_the_condition_tells_strangers_nothing(node, owner):
     topic, stranger = Topic(owner), node.signup("stranger")
     topic.publish("job")
