@@ -15,6 +15,7 @@ SEED = os.environ.setdefault("SEED", "1")  # before any suite reads it
 os.environ.setdefault("BELFRY_QUEUE_TARGET_MS", "10000")  # a busy test machine must not cause refusals
 
 import belfry  # noqa: E402
+import clock_jumps  # noqa: E402
 import costly_suites  # noqa: E402
 import cpu_times  # noqa: E402
 import crash_check  # noqa: E402
@@ -140,6 +141,8 @@ def pytest_configure(config):
     config.pluginmanager.register(crash_check)
     config.pluginmanager.register(cpu_times)
     config.pluginmanager.register(failure_reasons)
+    if not simulated_mode.ENABLED:
+        config.pluginmanager.register(clock_jumps)
     if "HALF" in os.environ:
         config.pluginmanager.register(Half())
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from belfry import BINARY
+from harness import preload
 
 pytestmark = pytest.mark.release
 E2E = Path(__file__).resolve().parents[1]
@@ -133,16 +134,16 @@ FAULTS = {"a_follower_crashes": "unexpected exit status -6", "crash_before_resta
           "report_beside_expected_crash": "a sanitizer report"}
 
 
-def run_planted(folder, suite, *options):
+def run_planted(folder, suite, *options, status=1, **variables):
     (folder / "planted_test.py").write_text(suite)
     for name in ("conftest.py", "pytest.ini"):
         shutil.copy(E2E / name, folder)
     env = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
     env.update(PYTHONPATH=f"{E2E}/support:{E2E.parent}/fixtures", BELFRY=os.path.abspath(BINARY),
-               BELFRY_FAILURE_LOGS=str(folder / "logs"), TEST_TIMES_LOG=str(folder / "planted.times"))
+               BELFRY_FAILURE_LOGS=str(folder / "logs"), TEST_TIMES_LOG=str(folder / "planted.times"), **variables)
     done = subprocess.run([sys.executable, "-m", "pytest", "-p", "no:cacheprovider", *options, "planted_test.py"],
                           cwd=folder, env=env, capture_output=True, text=True)
-    assert done.returncode == 1, done.stdout + done.stderr
+    assert done.returncode == status, done.stdout + done.stderr
     return done.stdout
 
 
@@ -181,6 +182,35 @@ def test_the_summary_of_a_run_has_each_reason(tmp_path, options):
     reasons = dict(re.findall(r"^(?:FAILED|ERROR) planted_test.py::test_(\w+)\S* - (.*)", summary, re.M))
     assert reasons.pop(LONG_NAME).startswith("AssertionError: assert ['b', 'a'] == ['a', 'b']"), summary
     assert reasons == {"skip": "unexpected skip: Skipped: a tool is missing", "setup": "OSError: no such port"}
+
+
+PAUSED_MACHINE = """
+import os, struct
+from datetime import datetime, timezone
+from harness import wait
+from harness.cli import operate
+from harness.client import expect
+
+def test_reminders_fire_by_the_machines_clock(cluster, node):
+    clients = [cluster.signup(0, "ada"), node.signup("ada")]
+    for one in cluster.nodes[0], node:
+        operate(one, "clock", "set")  # otherwise nodes follow any jump in the machine's first five minutes
+    node.stop()
+    with open(os.environ["WALL_FILE"], "r+b") as file:
+        file.write(struct.pack("<q", 600_000))
+    clients[1] = node.start().client(clients[1].token)
+    for client in clients:
+        now = datetime.now(timezone.utc).isoformat()
+        made = expect(client.post("/v1/reminders", {"title": "x", "due_at": now}), 201)
+        wait("it fires", lambda: "fired_at" in client.get("/v1/reminders/" + made["id"]).json, timeout=10)
+"""
+
+
+@pytest.mark.real_time("it preloads a library that sets the clock")
+def test_a_jump_of_the_machines_clock_fails_no_test(tmp_path):
+    (tmp_path / "wall").write_bytes(bytes(8))
+    run_planted(tmp_path, PAUSED_MACHINE, status=0, LD_PRELOAD=preload.library("wall_shim"),
+                WALL_FILE=str(tmp_path / "wall"))
 
 
 def test_outcomes(run):
