@@ -641,10 +641,9 @@ static enum err redrive_sent(struct procedure *p)
 static enum err purge_sent(struct procedure *p)
 {
     const struct client *st = p->state;
-    if (p->err == ERR_PRECONDITION_FAILED && FIELD_HAS(dead_ask_fields, &st->dead, struct dead_ask, if_died)) {
-        return reply_limit(p->reply, p->arena, p->err,
-                           "A job has died meanwhile: count again. %lld of the counted dead letters are deleted",
-                           (long long)st->count);
+    if (p->err == ERR_PRECONDITION_FAILED && p->answer.code != NULL) { /* the reducer's cause, not a header */
+        return reply_limit(p->reply, p->arena, p->err, "%s. %lld of the counted dead letters are deleted",
+                           p->answer.detail, (long long)st->count);
     }
     return dead_sent(p, true, INT64_MAX);
 }

@@ -572,7 +572,7 @@ enum err dead_reduce(struct command_context *ctx, const void *raw, struct reply 
     }
     TRY(queue_group_named(&queue, in->group, &group));
     if (FIELD_HAS(dead_ask_fields, in, struct dead_ask, if_died) && (uint64_t)in->if_died != group->state.died) {
-        return ERR_PRECONDITION_FAILED;
+        return context_limit(ctx, ERR_PRECONDITION_FAILED, "A job has died meanwhile: count again");
     }
     TRY(in->ids.len > 0 ? named_dead(&queue, group, in, &count) : all_dead(&queue, group, in, &count));
     FIELD_SET(dead_done_fields, &done, struct dead_done, count, count);

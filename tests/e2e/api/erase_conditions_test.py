@@ -92,11 +92,15 @@ def test_a_job_that_overtakes_a_deletion_refuses_it(held, rest):
     assert topic.get("/groups/g")["dead_letters" if "died" in rest else "depth"] == 1
 
 
-def test_a_failed_header_is_not_blamed_on_a_death(owner):
-    topic = Topic(owner)
+@pytest.mark.parametrize("partitions", [1, 3])
+@pytest.mark.parametrize("rest", ["?if_published=0", "/groups/g?if_published=0", "/groups/g/dead-letters",
+                                  "/groups/g/dead-letters?if_died=0"])
+def test_a_failed_header_is_not_blamed_on_a_job(owner, partitions, rest):
+    topic = Topic(owner, partitions=partitions)
     expect(owner.put(topic.path + "/groups/g", {}), 201)
-    refused = owner.request("DELETE", topic.path + "/groups/g/dead-letters", headers={"If-None-Match": "*"})
+    refused = owner.request("DELETE", topic.path + rest, headers={"If-None-Match": "*"})
     assert "If-None-Match" in expect(refused, 412)["detail"]
+    assert topic.get("/groups/g")["depth"] == 0
 
 
 def test_the_condition_tells_strangers_nothing(node, owner):
