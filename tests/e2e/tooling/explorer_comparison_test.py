@@ -338,7 +338,8 @@ def set_disabled(is_disabled):
     return by("root", "PATCH /v1/users/{username}", "/v1/users/ada", account, ms=100)
 
 
-@pytest.mark.parametrize("item", [{"author": "ada"}, {"owner_id": A}, {"_id": "01ba60d33808001000000018"}])
+@pytest.mark.parametrize("item", [{"author": "ada"}, {"owner_id": A}, {"_id": "01ba60d33808001000000018"},
+                                  {"_id": "01ba60d33807001000000018"}])
 @pytest.mark.parametrize("later, is_hidden", [
     ([], False), ([block("ada", "bob")], True), ([block("bob", "Ada")], True), ([block("ada", "eve")], False),
     ([block("bob", "eve")], False), ([block("ada", "bob"), block("ada", "bob", "DELETE")], False),

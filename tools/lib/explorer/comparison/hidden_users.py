@@ -16,7 +16,7 @@ OWNER = re.compile(rb'"owner_id":"([0-9a-f-]{36})"')
 ID_TIME = re.compile(r"(01b[0-9a-f]{5})-?([0-9a-f]{4})")
 BLOCK = re.compile(r"(PUT|DELETE) /v1/users/([^/]+)/block")
 IMPORTS = ("POST /v1/cluster/products/{product}/records", "POST /v1/imported-users")
-CREATION_MS_MAX = 3  # after its request, and before the next one
+CREATION_MS = range(-1, 4)  # after its request: the time in an id may trail the date, and the next request follows soon
 
 
 class History:
@@ -72,7 +72,7 @@ class History:
 
 def concerns_hidden_user(evidence: Evidence, text: str) -> bool:
     history, text = History(evidence.earlier), text.casefold()
-    times = {int(high + low, 16) - ms for high, low in ID_TIME.findall(text) for ms in range(CREATION_MS_MAX + 1)}
+    times = {int(high + low, 16) - ms for high, low in ID_TIME.findall(text) for ms in CREATION_MS}
     return any(times & history.write_times[account]
                or any(re.search(rf'["/>]{re.escape(name)}["/<? ]', text) for name in history.names[account] | {account})
                for account in history.hidden_from(evidence.exchange.caller))
