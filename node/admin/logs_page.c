@@ -99,6 +99,7 @@ int logs_page(struct node *node, const struct http_request *request, struct page
         return 400;
     }
     out->type = "application/x-ndjson";
+    out->wait->ignores_preconditions = true;
     out->wait->give_up = give_up;
     out->wait->work = search;
     return 0;

@@ -231,7 +231,7 @@ static void page_done(struct page_wait *wait, struct bytes body)
     wait->give_up = NULL;
     buf_add_bytes(&request->body, body);
     request->status = wait->status != 0 ? wait->status : 200;
-    flow_resume(&request->flow, &request->worker->resumed, OK);
+    flow_resume(&request->flow, &request->worker->resumed, wait->ignores_preconditions ? OK : encode_tag(request));
 }
 
 static enum flow_next encode_page(struct request *request)

@@ -16,6 +16,7 @@ struct page_wait {
     void (*give_up)(void *work);
     void *work;
     int status; /* of the response; 0: 200 */
+    bool ignores_preconditions;
 };
 
 /* For page_out.kept_s: nothing else will ever be at this address. */

@@ -57,6 +57,14 @@ def test_the_admin_listener_names_all_topics_unless_the_server_is_private(flags,
         assert ada.get("/metrics").status == 404
 
 
+def test_preconditions_hold_for_every_caller(node):
+    for client in node.client(), administrator(node), node.signup("ada"):
+        unchanged = client.get("/metrics", headers={"If-None-Match": "*"})
+        assert (unchanged.status, unchanged.text) == (304, "")
+        assert client.get("/metrics", headers={"If-Match": '"other"'}).code == "precondition_failed"
+        assert topics(client) == set()
+
+
 def test_the_other_topics_are_aggregated():
     with contextlib.closing(Node("--partitions", "2")) as node:
         ada, bob = node.start().signup("ada"), node.signup("bob")
