@@ -30,6 +30,10 @@ def _release_refuses_password(evidence: Evidence, _: Any) -> bool:
     return PASSWORD_REFUSAL in evidence.exchange.response
 
 
+def _release_has_running_move(evidence: Evidence, _: Any) -> bool:
+    return b'"status":"running"' in evidence.exchange.response
+
+
 def _has_invalid_token(evidence: Evidence, _: Any) -> bool:
     return evidence.is_token_invalid()
 
@@ -45,6 +49,7 @@ CONDITIONS: dict[str, Callable[[Evidence, Any], bool]] = {
     "has_refused_script": _has_refused_script,
     "candidate_refuses_address": _candidate_refuses_address,
     "release_refuses_password": _release_refuses_password,
+    "release_has_running_move": _release_has_running_move,
     "has_invalid_token": _has_invalid_token,
     "concerns_hidden_user": _concerns_hidden_user,
 }
