@@ -8,8 +8,6 @@
 #include <zstd.h>
 
 #include "node/base/progress_line.h"
-#include "storage/disk.h"
-#include "storage/file_bytes.h"
 #include "storage/partition_metadata.h"
 #include "storage/read_ahead.h"
 #include "storage/row.h"
@@ -38,6 +36,7 @@ enum {
  * carries the manifest's doubt in the next three bits, and its record_index in the rest. */
 #define RECORD_INDEX_FLAG (1ULL << 62)
 #define DOUBT_UNIT (1ULL << 59)
+#define TOMBSTONE_OFFSET UINT64_MAX
 static const char magic[] = "BLFRYBK3";
 static const char partial_magic[] = "BLFRYBP1";
 static const char increment_magic[] = "BLFRYBI1";
@@ -240,37 +239,6 @@ static void add_file_part(struct writer *writer, struct id file, uint64_t at, st
     note_progress(&writer->progress, 0, part.len);
 }
 
-/* A file that is being deleted may be gone, or may end early. */
-static enum err add_file(struct writer *writer, const char *dir, struct id file)
-{
-    struct disk *disk = disk_posix();
-    struct buf part = {0};
-    uint64_t size = 0;
-    enum err err = file_bytes_size(disk, dir, file, &size);
-    for (uint64_t at = 0; at < size && err == OK && writer->err == OK; at += part.len) {
-        part.len = 0;
-        err = file_bytes_read(disk, dir, file, at, size - at < FILE_PART ? (size_t)(size - at) : FILE_PART, &part);
-        if (err == OK) {
-            add_file_part(writer, file, at, buf_bytes(&part));
-        }
-    }
-    buf_free(&part);
-    return err == ERR_NOT_FOUND ? writer->err : err;
-}
-
-static enum err add_files(struct writer *writer, const char *dir)
-{
-    struct buf ids = {0};
-    enum err err = dir == NULL ? OK : file_bytes_list(disk_posix(), dir, &ids);
-    for (size_t at = 0; at + sizeof(struct id) <= ids.len && err == OK; at += sizeof(struct id)) {
-        struct id file;
-        memcpy(file.b, ids.ptr + at, sizeof file.b);
-        err = add_file(writer, dir, file);
-    }
-    buf_free(&ids);
-    return err == ERR_NOT_FOUND ? OK : err; /* no file was ever sent */
-}
-
 static void begin_stream(struct writer *writer, const uint8_t *key, const struct backup_manifest *manifest)
 {
     uint8_t header[HEADER];
@@ -303,7 +271,7 @@ static enum err end_stream(struct writer *writer, const struct backup_manifest *
     return writer->err;
 }
 
-static enum err write_rows(struct writer *writer, struct state *state, struct state_reader *reader, const uint8_t *key,
+static enum err write_rows(struct writer *writer, struct state_reader *reader, const uint8_t *key,
                            struct backup_manifest *manifest)
 {
     TRY(reader == manifest->snapshot ? OK : state_reader_renew(reader));
@@ -317,12 +285,7 @@ static enum err write_rows(struct writer *writer, struct state *state, struct st
         writer->partition = p;
         TRY(state_reader_scan(reader, p, add_row, writer));
     }
-    TRY(is_complete(manifest, writer->seen) ? OK : ERR_CORRUPT);
-    /* Counted first: a file that comes meanwhile must not be taken for one that was copied. */
-    TRY(manifest->count_lacking == NULL ? OK
-                                        : manifest->count_lacking(state, reader, manifest, &manifest->files_lacking));
-    state_reader_reset(reader); /* files need no snapshot, and the state file grows while one is open */
-    return add_files(writer, manifest->files);
+    return OK;
 }
 
 static enum err write_state(struct writer *writer, struct state *state, const uint8_t *key,
@@ -330,7 +293,7 @@ static enum err write_state(struct writer *writer, struct state *state, const ui
 {
     struct state_reader *reader = manifest->snapshot;
     TRY(reader != NULL ? OK : state_reader_new(state, &reader));
-    enum err err = write_rows(writer, state, reader, key, manifest);
+    enum err err = write_rows(writer, reader, key, manifest);
     if (reader != manifest->snapshot) {
         state_reader_free(reader);
     }
@@ -352,6 +315,11 @@ static enum err add_fed_part(void *ctx, struct id file, uint64_t at, struct byte
     struct writer *writer = ctx;
     add_file_part(writer, file, at, part);
     return writer->err;
+}
+
+static enum err add_fed_tombstone(void *ctx, struct id file)
+{
+    return add_fed_part(ctx, file, TOMBSTONE_OFFSET, BYTES_NONE);
 }
 
 static enum err add_fed_entry(void *ctx, unsigned partition, const struct backup_log_entry *entry)
@@ -377,17 +345,26 @@ static enum err add_fed_clear(void *ctx, unsigned partition)
     return writer->err;
 }
 
-static enum err write_feed(struct writer *writer, const uint8_t *key, struct backup_manifest *manifest)
+static enum err write_contents(struct writer *writer, struct state *state, const uint8_t *key,
+                               struct backup_manifest *manifest)
 {
     const struct backup_feed *feed = manifest->feed;
-    const struct backup_sink sink = {
-        .row = add_fed_row, .file = add_fed_part, .entry = add_fed_entry, .clear = add_fed_clear, .ctx = writer};
-    begin_stream(writer, key, manifest);
-    for (unsigned p = 0; p < manifest->partitions; p++) {
-        TRY(backup_lacks(manifest, p) ? OK : feed->rows(feed->ctx, p, &sink));
+    const struct backup_sink sink = {.row = add_fed_row,
+                                     .file = add_fed_part,
+                                     .entry = add_fed_entry,
+                                     .clear = add_fed_clear,
+                                     .tombstone = add_fed_tombstone,
+                                     .ctx = writer};
+    if (feed == NULL || feed->rows == NULL) {
+        TRY(write_state(writer, state, key, manifest));
+    } else {
+        begin_stream(writer, key, manifest);
+        for (unsigned p = 0; p < manifest->partitions; p++) {
+            TRY(backup_lacks(manifest, p) ? OK : feed->rows(feed->ctx, p, &sink));
+        }
     }
     TRY(is_complete(manifest, writer->seen) ? OK : ERR_CORRUPT);
-    return feed->files(feed->ctx, &sink, &manifest->files_lacking);
+    return feed == NULL ? OK : feed->files(feed->ctx, &sink, &manifest->files_lacking);
 }
 
 enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct backup_manifest *manifest)
@@ -395,8 +372,7 @@ enum err backup_send(FILE *file, const uint8_t *key, struct state *state, struct
     struct writer writer = {.file = file,
                             .seen = mem_zalloc(manifest->partitions * sizeof *writer.seen),
                             .progress = {.action = "writing", .manifest = manifest}};
-    enum err err =
-        manifest->feed != NULL ? write_feed(&writer, key, manifest) : write_state(&writer, state, key, manifest);
+    enum err err = write_contents(&writer, state, key, manifest);
     err = err == OK ? end_stream(&writer, manifest) : err;
     if (err == OK && fflush(file) != 0) {
         err = err_of_errno();
@@ -618,6 +594,9 @@ static enum err read_file(struct reader *reader, const struct backup_sink *sink)
     memcpy(&len, head + 24, 4);
     if (len > FILE_PART) {
         return damaged(reader, "it holds an invalid file");
+    }
+    if (at == TOMBSTONE_OFFSET && len == 0) {
+        return sink->tombstone == NULL ? OK : sink->tombstone(sink->ctx, file);
     }
     TRY(take(reader, len, &body));
     note_progress(&reader->progress, 0, len);

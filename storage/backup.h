@@ -6,6 +6,9 @@
  * manifest, then the rows in the order of partition, table and key, then the files in parts, then how many files it
  * lacks (if any), then an end mark. Source: libsodium, crypto_secretstream_xchacha20poly1305.
  *
+ * From 0.9.0 on, an empty part at the offset UINT64_MAX is a tombstone: the file was deleted after the cut, before all
+ * of it was read. Earlier releases write no bytes for it, and so restore the file as lost.
+ *
  * From 0.9.0 on, the system partition's installed_index in the manifest may carry the backup's record_index and its
  * doubt. Earlier releases ignore that number, so they restore what is written while an upgrade is held.
  *
@@ -58,10 +61,11 @@ struct backup_log_entry {
 
 struct backup_sink;
 
-/* Supplies the contents of a backup that no single state holds. Each function passes them to the sink, and returns the
- * sink's first error, or one of its own. */
+/* Supplies the contents of a backup that its state does not hold. Each function passes them to the sink, and returns
+ * the sink's first error, or one of its own. */
 struct backup_feed {
-    /* All rows of the partition, in order; for an increment, what has changed. */
+    /* All rows of the partition, in order; for an increment, what has changed. NULL: they come from the state. If it is
+     * set, the caller also sets the manifest's `books`. */
     enum err (*rows)(void *ctx, unsigned partition, const struct backup_sink *sink);
     /* After the rows: the files that they name. */
     enum err (*files)(void *ctx, const struct backup_sink *sink, uint64_t *out_lacking);
@@ -77,12 +81,8 @@ struct backup_manifest {
     unsigned partitions;           /* the system's included */
     struct secrets secrets;        /* that open what is sealed in the rows, as far as they were known */
     struct state_partition *books; /* a partition: applied index, set hash, counts; malloc'd */
-    struct state_reader *snapshot; /* to write: the rows, after which it is reset; NULL: the newest commit */
-    const char *files;             /* to write: the folder of people's files (storage/file_bytes.h) */
-    /* To write: counts the files that the rows of this reader name and the folder lacks. NULL: none. */
-    enum err (*count_lacking)(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
-                              uint64_t *out);
-    /* To write: replaces the state, `snapshot`, `files` and `count_lacking`. The caller sets `books` then. */
+    struct state_reader *snapshot; /* to write: the rows; NULL: the newest commit */
+    /* To write: may be NULL, if the state has the rows and there are no files. */
     const struct backup_feed *feed;
     /* To write: may be NULL. Runs before the end mark is written; an error leaves the backup unfinished. */
     enum err (*confirm)(void *ctx);
@@ -114,6 +114,8 @@ struct backup_sink {
     /* Only in increments. */
     enum err (*entry)(void *ctx, unsigned partition, const struct backup_log_entry *entry);
     enum err (*clear)(void *ctx, unsigned partition);
+    /* Follows the parts, if any, of a file that was deleted after the cut (node/backup/restore_tombstones.h). */
+    enum err (*tombstone)(void *ctx, struct id file);
 };
 
 /* Reads a backup with whichever key opens it; OK only when all of it is there, authentic, and its rows have the counts

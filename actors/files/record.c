@@ -1,6 +1,7 @@
 /* The record, its indexes, and how a query answers with a file's bytes. */
 #include "actors/features.h"
 #include "actors/files/inner.h"
+#include "actors/files/recovery.h"
 #include "actors/shared/quota.h"
 #include "node/base/walk.h"
 
@@ -118,17 +119,22 @@ void file_end_upload(struct file *file)
     }
 }
 
-enum err file_erase(struct command_context *ctx, const struct file *file)
+enum err file_erase_rows(struct rows *rows, const struct file *file)
 {
     struct id_pair owned = id_pair(file->owner, file->id);
     struct id id = file->id;
     bool loose = id_is_none(file->message);
-    TRY(file_count(ctx->rows, file, -file->size));
-    TRY(rows_del(ctx->rows, TABLE_FILE_BY_OWNER, id_pair_bytes(&owned)));
-    TRY(loose ? rows_del(ctx->rows, TABLE_FILE_LOOSE, id_bytes(&id)) : OK);
-    TRY(FILE_HAS(file, picture) ? picture_forget(ctx->rows, file) : OK);
-    TRY(rows_del(ctx->rows, TABLE_FILE, id_bytes(&id)));
-    return add_to_log(ctx, id);
+    TRY(file_count(rows, file, -file->size));
+    TRY(rows_del(rows, TABLE_FILE_BY_OWNER, id_pair_bytes(&owned)));
+    TRY(loose ? rows_del(rows, TABLE_FILE_LOOSE, id_bytes(&id)) : OK);
+    TRY(FILE_HAS(file, picture) ? picture_forget(rows, file) : OK);
+    return rows_del(rows, TABLE_FILE, id_bytes(&id));
+}
+
+enum err file_erase(struct command_context *ctx, const struct file *file)
+{
+    TRY(file_erase_rows(ctx->rows, file));
+    return add_to_log(ctx, file->id);
 }
 
 /* ---- messages that show files ---- */
@@ -197,7 +203,7 @@ enum err files_erase(struct command_context *ctx, struct bytes attachments)
         if (err == OK) {
             err = file_erase(ctx, &file);
         }
-        TRY(err == ERR_NOT_FOUND ? OK : err); /* its owner's account went before */
+        TRY(err == ERR_NOT_FOUND ? OK : err); /* it went with its owner's account, or in a restore */
     }
     return OK;
 }

@@ -192,6 +192,7 @@ struct backup_job {
     int64_t behind_ms; /* as catch_up returns it */
     struct replay_report replay;
     struct backup_manifest manifest;
+    struct backup_feed feed; /* of the files, unless the backup is gathered */
     char files[PATH_MAX];
     char refusal[BACKUP_WHY_BYTES]; /* why the state is no source; it explains an error better than the output can */
 };
@@ -283,45 +284,68 @@ static bool has_committed(struct state *state, unsigned partitions, const uint64
 }
 
 /* Does not wait for the flush. */
-static void request_flush(const void *ctx)
+static void request_flush(const struct archive_node *node)
 {
-    const struct archive_node *node = ctx;
     struct buf body = {0};
     (void)node->post(node->data, "/backup/barrier?flush", &body);
     buf_free(&body);
 }
 
-static enum err count_lacking_files(struct state *state, struct state_reader *reader,
-                                    const struct backup_manifest *manifest, uint64_t *out)
-{
-    const struct backup_job *job = manifest->confirm_ctx;
-    return backup_files_lacking(state, reader, manifest, request_flush, job->node, out);
-}
-
 /* This process sees only what the node has committed, so it waits until that is all that the node has applied by now.
- * Returns for how long the state may lack what was acknowledged before this call; -1: nobody knows. */
-static int64_t catch_up(const struct archive_node *node, struct state *state, unsigned partitions)
+ * Returns false if it has given up. *out_behind_ms: as archive_behind returns it. */
+static bool await_commit(const struct archive_node *node, struct state *state, unsigned partitions,
+                         int64_t *out_behind_ms)
 {
     uint64_t *applied = mem_zalloc(partitions * sizeof *applied);
-    int64_t behind_ms = node->ask_behind(node->data, partitions, applied);
-    if (!has_committed(state, partitions, applied)) {
+    *out_behind_ms = node->ask_behind(node->data, partitions, applied);
+    bool is_committed = has_committed(state, partitions, applied);
+    if (!is_committed) {
         request_flush(node);
     }
     int64_t until_ms = clock_boot_ms(clock_system()) + COMMIT_WAIT_MS;
-    while (!has_committed(state, partitions, applied)) {
-        if (clock_boot_ms(clock_system()) > until_ms) {
-            (void)fputs(
-                "belfry: this backup may lack the last writes: the node is not committing them to its state file. If "
+    while (!is_committed && clock_boot_ms(clock_system()) <= until_ms) {
+        (void)usleep(LOOK_MS * 1000);
+        is_committed = has_committed(state, partitions, applied);
+    }
+    free(applied);
+    return is_committed;
+}
+
+/* Returns for how long the state may lack what was acknowledged before this call; -1: nobody knows. */
+static int64_t catch_up(const struct archive_node *node, struct state *state, unsigned partitions)
+{
+    int64_t behind_ms;
+    if (await_commit(node, state, partitions, &behind_ms)) {
+        return behind_ms;
+    }
+    (void)fputs("belfry: this backup may lack the last writes: the node is not committing them to its state file. If "
                 "another node is ready, back that one up; otherwise restore this backup with --with-log and "
                 "--accept-loss\n",
                 stderr);
-            behind_ms = -1;
-            break;
-        }
-        (void)usleep(LOOK_MS * 1000);
-    }
-    free(applied);
-    return behind_ms;
+    return -1;
+}
+
+static void await_deletions(void *ctx)
+{
+    const struct backup_job *job = ctx;
+    int64_t behind_ms;
+    (void)await_commit(job->node, job->state, job->manifest.partitions, &behind_ms);
+}
+
+static struct backup_files local_files(struct backup_job *job)
+{
+    return (struct backup_files){.state = job->state,
+                                 .partitions = job->manifest.partitions,
+                                 .dir = job->files,
+                                 .await_commit = await_deletions,
+                                 .ctx = job};
+}
+
+static enum err feed_local_files(void *ctx, const struct backup_sink *sink, uint64_t *out_lacking)
+{
+    struct backup_job *job = ctx;
+    const struct backup_files files = local_files(job);
+    return backup_files_copy(&files, job->manifest.snapshot, sink, out_lacking);
 }
 
 static enum err check_coverage(struct backup_job *job, struct state_reader *snapshot)
@@ -370,12 +394,13 @@ static enum err begin_locally(struct backup_job *job)
             manifest->doubt = BACKUP_DOUBT_LOG;
         }
     }
-    manifest->files = job->files;
-    manifest->count_lacking = count_lacking_files;
+    job->feed = (struct backup_feed){.files = feed_local_files, .ctx = job};
+    manifest->feed = &job->feed;
     manifest->confirm = confirm_coverage;
     manifest->confirm_ctx = job;
     if (job->behind_ms >= 0) { /* else nobody brings the files */
-        backup_files_wait(job->state, manifest);
+        const struct backup_files files = local_files(job);
+        backup_files_wait(&files);
     }
     if (job->cut.snapshot == NULL) {
         TRY(state_reader_new(job->state, &job->cut.snapshot));

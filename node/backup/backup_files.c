@@ -4,77 +4,60 @@
 
 #include "actors/files/files.h"
 #include "node/base/clock.h"
-#include "node/base/limits.h"
 #include "node/base/walk.h"
 #include "storage/file_bytes.h"
 
 enum { LOOK_MS = 200, PATIENCE_MS = 5000 };
 
-/* Only looks at its size. */
-static bool seems_whole(const char *dir, const struct file *file)
+static enum err note_files(const struct backup_files *files, struct state_reader *reader, struct buf *out_list)
 {
-    uint64_t size = 0;
-    return file->size == 0 ||
-           (file_bytes_size(disk_posix(), dir, file->id, &size) == OK && size >= (uint64_t)file->size);
-}
-
-/* Its size does not tell: who asks for a range brings that part here, and none of those before it. */
-static bool is_whole(const char *dir, const struct file *file)
-{
-    struct stored_part part;
-    struct buf bytes = {0};
-    uint64_t at = 0;
-    bool whole = true;
-    for (size_t i = 0; i + sizeof part <= file->parts.len && whole; i += sizeof part) {
-        memcpy(&part, file->parts.ptr + i, sizeof part);
-        bytes.len = 0;
-        whole = file_bytes_read(disk_posix(), dir, file->id, at, part.len, &bytes) == OK;
-        struct digest digest = digest_of(id_bytes(&file->id), buf_bytes(&bytes));
-        whole = whole && memcmp(&digest, &part.digest, sizeof digest) == 0;
-        at += part.len;
-    }
-    buf_free(&bytes);
-    return whole;
-}
-
-/* Appends the ids of the files that fail the test. Uploads that are not finished are left out. */
-static enum err find_lacking(struct state_reader *reader, const struct backup_manifest *manifest,
-                             bool (*has)(const char *dir, const struct file *file), struct buf *out_ids)
-{
-    for (unsigned p = 1; p < manifest->partitions; p++) {
+    for (unsigned p = 1; p < files->partitions; p++) {
         struct walk walk = walk_of(state_reader_rows(reader, p), TABLE_FILE, BYTES_NONE);
-        struct bytes key, packed;
+        struct bytes key, row;
         enum err err;
-        while ((err = walk_next(&walk, &key, &packed)) == OK) {
-            struct file file = {0};
-            TRY(field_unpack(file_fields, packed, &file));
-            if (!FILE_HAS(&file, received) && !has(manifest->files, &file)) {
-                buf_add_bytes(out_ids, id_bytes(&file.id));
-            }
+        while ((err = walk_next(&walk, &key, &row)) == OK) {
+            TRY(noted_files_add(out_list, p, row));
         }
         TRY(err == ERR_NOT_FOUND ? OK : err);
     }
     return OK;
 }
 
+/* ---- waiting ---- */
+
+/* Only looks at its size. */
+static bool seems_whole(const char *dir, const struct noted_file *file)
+{
+    struct stored_part part;
+    uint64_t size = 0, wanted = 0;
+    for (struct bytes parts = file->parts; stored_part_next(&parts, &part);) {
+        wanted += part.len;
+    }
+    return wanted == 0 || (file_bytes_size(disk_posix(), dir, file->id, &size) == OK && size >= wanted);
+}
+
 /* 0 also if the state cannot be read: the backup itself will say so. */
-static size_t count_now(struct state *state, const struct backup_manifest *manifest)
+static size_t count_now(const struct backup_files *files)
 {
     struct state_reader *reader;
-    struct buf ids = {0};
-    if (state_reader_new(state, &reader) != OK) {
+    struct noted_file file;
+    struct buf noted = {0};
+    size_t count = 0;
+    if (state_reader_new(files->state, &reader) != OK) {
         return 0;
     }
-    bool good = state_reader_renew(reader) == OK && find_lacking(reader, manifest, seems_whole, &ids) == OK;
-    size_t count = good ? ids.len / sizeof(struct id) : 0;
+    bool good = state_reader_renew(reader) == OK && note_files(files, reader, &noted) == OK;
     state_reader_free(reader);
-    buf_free(&ids);
+    for (struct bytes list = buf_bytes(&noted); good && noted_files_next(&list, &file);) {
+        count += !file.is_unfinished && !seems_whole(files->dir, &file);
+    }
+    buf_free(&noted);
     return count;
 }
 
-void backup_files_wait(struct state *state, const struct backup_manifest *manifest)
+void backup_files_wait(const struct backup_files *files)
 {
-    size_t fewest = count_now(state, manifest);
+    size_t fewest = count_now(files);
     if (fewest > 0) {
         (void)printf("waiting for uploaded files that the node has not copied yet: %zu\n", fewest);
         (void)fflush(stdout);
@@ -82,7 +65,7 @@ void backup_files_wait(struct state *state, const struct backup_manifest *manife
     int64_t until_ms = clock_boot_ms(clock_system()) + PATIENCE_MS;
     while (fewest > 0 && clock_boot_ms(clock_system()) < until_ms) {
         (void)nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
-        size_t lacking = count_now(state, manifest);
+        size_t lacking = count_now(files);
         if (lacking < fewest) {
             fewest = lacking;
             until_ms = clock_boot_ms(clock_system()) + PATIENCE_MS;
@@ -90,38 +73,80 @@ void backup_files_wait(struct state *state, const struct backup_manifest *manife
     }
 }
 
-/* Nobody misses the files that were deleted since the backup began. */
-static enum err count_wanted(struct state *state, struct bytes ids, uint64_t *out)
+/* ---- copying ---- */
+
+/* The file's size does not show whether it is intact: a download of a range fetches that part, and none before it. */
+enum err backup_files_read(const char *dir, const struct noted_file *file, const struct backup_sink *sink,
+                           bool *out_is_intact)
 {
+    struct stored_part part;
+    struct buf bytes = {0};
+    uint64_t at = 0;
+    enum err err = OK;
+    *out_is_intact = true;
+    for (struct bytes parts = file->parts; err == OK && stored_part_next(&parts, &part); at += part.len) {
+        bytes.len = 0;
+        err = file_bytes_read(disk_posix(), dir, file->id, at, part.len, &bytes);
+        if (err == ERR_NOT_FOUND) {
+            err = OK;
+        }
+        if (!stored_part_matches(&part, file->id, buf_bytes(&bytes))) {
+            *out_is_intact = false;
+        }
+        if (err == OK && bytes.len > 0 && sink->file != NULL) {
+            err = sink->file(sink->ctx, file->id, at, buf_bytes(&bytes));
+        }
+    }
+    buf_free(&bytes);
+    return err;
+}
+
+/* A node erases a file's bytes once it has applied the deletion, but this process sees only what the node has
+ * committed. A deletion that it does not commit in time leaves the file counted as lacking. */
+static enum err report_incomplete(const struct backup_files *files, const struct buf *incomplete,
+                                  const struct backup_sink *sink, uint64_t *out_lacking)
+{
+    const struct noted_file *list = (const struct noted_file *)(const void *)incomplete->ptr;
     struct state_reader *reader;
-    TRY(state_reader_new(state, &reader));
-    enum err err = state_reader_renew(reader);
-    *out = 0;
-    for (size_t at = 0; at < ids.len && err == OK; at += sizeof(struct id)) {
-        struct file file;
-        struct id id;
-        memcpy(id.b, ids.ptr + at, sizeof id.b);
-        *out += file_find(state_reader_rows(reader, id_partition(id)), id, &file) != ERR_NOT_FOUND;
+    files->await_commit(files->ctx);
+    TRY(state_reader_new(files->state, &reader));
+    enum err err = OK;
+    for (size_t i = 0; i < incomplete->len / sizeof *list && err == OK; i++) {
+        struct file row;
+        err = state_reader_renew(reader);
+        bool is_deleted =
+            err == OK && file_find(state_reader_rows(reader, list[i].partition), list[i].id, &row) == ERR_NOT_FOUND;
+        state_reader_reset(reader); /* the sink may block */
+        if (is_deleted) {
+            err = sink->tombstone(sink->ctx, list[i].id);
+        } else if (!list[i].is_unfinished) {
+            (*out_lacking)++;
+        }
     }
     state_reader_free(reader);
     return err;
 }
 
-enum err backup_files_lacking(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
-                              void (*request_flush)(const void *ctx), const void *ctx, uint64_t *out)
+enum err backup_files_copy(const struct backup_files *files, struct state_reader *snapshot,
+                           const struct backup_sink *sink, uint64_t *out_lacking)
 {
-    struct buf ids = {0};
-    enum err err = find_lacking(reader, manifest, is_whole, &ids);
-    err = err == OK ? count_wanted(state, buf_bytes(&ids), out) : err;
-    /* The node may erase a file's bytes before it commits the deletion. */
-    if (err == OK && *out > 0) {
-        request_flush(ctx);
+    struct noted_file file;
+    struct buf noted = {0}, incomplete = {0};
+    enum err err = note_files(files, snapshot, &noted);
+    state_reader_reset(snapshot);
+    *out_lacking = 0;
+    for (struct bytes list = buf_bytes(&noted); err == OK && noted_files_next(&list, &file);) {
+        bool is_intact;
+        err = backup_files_read(files->dir, &file, sink, &is_intact);
+        if (!is_intact) {
+            buf_add(&incomplete, &file, sizeof file);
+        }
     }
-    for (int ms = 0; err == OK && *out > 0 && ms < 4 * LIMIT_APPLY_MS; ms += LOOK_MS) {
-        (void)nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
-        err = count_wanted(state, buf_bytes(&ids), out);
+    if (err == OK && incomplete.len > 0) {
+        err = report_incomplete(files, &incomplete, sink, out_lacking);
     }
-    buf_free(&ids);
+    buf_free(&noted);
+    buf_free(&incomplete);
     return err;
 }
 

@@ -1,16 +1,29 @@
-/* People's files that the rows name and this node's disk lacks. A node gets the rows first, and fetches the bytes
- * afterwards (node/modules/files/file_rounds.h), so the backup of a node that has just joined would be without them. */
+/* Copies the uploaded files of a backup from the node's own disk. A node gets the rows first, and fetches the bytes
+ * afterwards (node/modules/files/file_rounds.h), so the backup of a node that has just joined must wait for them. */
 #ifndef BELFRY_BACKUP_FILES_H
 #define BELFRY_BACKUP_FILES_H
 
+#include "node/backup/noted_files.h"
 #include "storage/backup.h"
 
+struct backup_files {
+    struct state *state;
+    unsigned partitions; /* the system's included */
+    const char *dir;
+    /* Waits until the node has committed what it has applied by now, or gives up. */
+    void (*await_commit)(void *ctx);
+    void *ctx;
+};
+
 /* Call this only if the node runs. Waits until it has all files, or has got no further one for some seconds. */
-void backup_files_wait(struct state *state, const struct backup_manifest *manifest);
-/* For backup_manifest.count_lacking. A part that is damaged counts like one that is missing. request_flush asks the
- * node to commit its deletions. */
-enum err backup_files_lacking(struct state *state, struct state_reader *reader, const struct backup_manifest *manifest,
-                              void (*request_flush)(const void *ctx), const void *ctx, uint64_t *out) MUST_USE;
+void backup_files_wait(const struct backup_files *files);
+/* Passes the files that the snapshot names to the sink, and resets the snapshot before it reads them. A file with a
+ * missing or corrupt part gets a tombstone if it was deleted meanwhile, and otherwise counts in *out_lacking. */
+enum err backup_files_copy(const struct backup_files *files, struct state_reader *snapshot,
+                           const struct backup_sink *sink, uint64_t *out_lacking) MUST_USE;
+/* Compares a file in the folder with its digests, and passes whatever is there of it to the sink's `file`, if any. */
+enum err backup_files_read(const char *dir, const struct noted_file *file, const struct backup_sink *sink,
+                           bool *out_is_intact) MUST_USE;
 /* The size of all files in the folder. */
 uint64_t backup_files_bytes(const char *dir);
 

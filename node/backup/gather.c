@@ -12,6 +12,7 @@
 #include "actors/files/files.h"
 #include "node/backup/backup_chain.h"
 #include "node/backup/gather_inner.h"
+#include "node/backup/noted_files.h"
 #include "node/base/clock.h"
 #include "node/partition/install_wire.h"
 
@@ -146,7 +147,7 @@ enum err gather_rows(struct gather *gather, struct backup_ask ask, uint8_t last_
                 return OK;
             }
             TRY(sink->row(sink->ctx, partition, table, key, value));
-            TRY(table == TABLE_FILE && takes_all_files ? gather_note_file(gather, partition, value) : OK);
+            TRY(table == TABLE_FILE && takes_all_files ? noted_files_add(&gather->files, partition, value) : OK);
             memcpy(from, key.ptr, key.len);
             from[key.len] = 0; /* directly behind this key */
             ask.from = bytes_of(from, key.len + 1);

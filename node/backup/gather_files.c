@@ -1,16 +1,9 @@
 /* Fetches the uploaded files that a gathered backup's rows name, part by part, from any node that has them. */
 #include <stdio.h>
 
-#include "actors/files/files.h"
 #include "node/backup/gather_inner.h"
+#include "node/backup/noted_files.h"
 #include "node/base/clock.h"
-
-/* In gather->files, each followed by its parts. */
-struct noted_file {
-    struct id id;
-    uint32_t partition, parts;
-    bool is_unfinished; /* a restore lets such an upload expire, so it may lack bytes */
-};
 
 enum part_result {
     PART_FOUND,
@@ -18,28 +11,6 @@ enum part_result {
     PART_LOST,    /* no holder has a good copy */
     PART_UNKNOWN  /* a holder that may have it did not answer */
 };
-
-enum err gather_note_file(struct gather *gather, unsigned partition, struct bytes row)
-{
-    struct file file = {0};
-    TRY(field_unpack(file_fields, row, &file));
-    const struct noted_file noted = {.id = file.id,
-                                     .partition = partition,
-                                     .parts = (uint32_t)(file.parts.len / sizeof(struct stored_part)),
-                                     .is_unfinished = FILE_HAS(&file, received)};
-    buf_add(&gather->files, &noted, sizeof noted);
-    buf_add(&gather->files, file.parts.ptr, noted.parts * sizeof(struct stored_part));
-    return OK;
-}
-
-static bool is_good(struct id file, const struct stored_part *part, const struct backup_answer *answer)
-{
-    if (answer->err != OK || answer->bytes.len != part->len) {
-        return false;
-    }
-    struct digest digest = digest_of(id_bytes(&file), answer->bytes);
-    return memcmp(&digest, &part->digest, sizeof digest) == 0;
-}
 
 /* Silence proves nothing: a part is lost only if every voter of its partition says so, or, without a quorum, every one
  * that is left. The node that has the part is asked first from then on. */
@@ -52,7 +23,7 @@ static enum part_result ask_nodes(struct gather *gather, struct backup_ask ask, 
     int64_t lacking = 0, voters = 1;
     bool is_deleted = false;
     for (struct bytes answers = backup_client_ask(&gather->client, ask); backup_answer_next(&answers, &answer);) {
-        if (is_good(ask.file, part, &answer)) {
+        if (answer.err == OK && stored_part_matches(part, ask.file, answer.bytes)) {
             source->replica = (uint64_t)answer.replica;
             *out = answer.bytes;
             return PART_FOUND;
@@ -103,20 +74,21 @@ static enum err fail(struct gather *gather, const struct noted_file *file)
     return ERR_FILE_UNAVAILABLE;
 }
 
-static enum err copy_file(struct gather *gather, const struct noted_file *file, const uint8_t *parts,
-                          const struct backup_sink *sink, bool *out_is_lost)
+static enum err copy_file(struct gather *gather, const struct noted_file *file, const struct backup_sink *sink,
+                          bool *out_is_lost)
 {
+    struct stored_part part;
     uint64_t at = 0;
-    for (size_t i = 0; i < file->parts; i++) {
-        struct stored_part part;
+    for (struct bytes parts = file->parts; stored_part_next(&parts, &part);) {
         struct bytes bytes = BYTES_NONE;
-        memcpy(&part, parts + i * sizeof part, sizeof part);
         enum part_result result = fetch_part(gather, file, at, &part, &bytes);
         if (result == PART_FOUND) {
             gather_note_progress(gather);
             TRY(sink->file(sink->ctx, file->id, at, bytes));
-        } else if (result == PART_DELETED || file->is_unfinished) {
+        } else if (result == PART_DELETED) {
             *out_is_lost = false;
+            return sink->tombstone(sink->ctx, file->id);
+        } else if (file->is_unfinished) {
             return OK;
         } else if (result == PART_LOST) {
             *out_is_lost = true;
@@ -130,14 +102,11 @@ static enum err copy_file(struct gather *gather, const struct noted_file *file, 
 
 enum err gather_files(struct gather *gather, const struct backup_sink *sink, uint64_t *out_lost)
 {
+    struct noted_file file;
     *out_lost = 0;
-    for (size_t at = 0; at < gather->files.len;) {
-        struct noted_file file;
+    for (struct bytes list = buf_bytes(&gather->files); noted_files_next(&list, &file);) {
         bool is_lost = false;
-        memcpy(&file, gather->files.ptr + at, sizeof file);
-        at += sizeof file;
-        TRY(copy_file(gather, &file, gather->files.ptr + at, sink, &is_lost));
-        at += file.parts * sizeof(struct stored_part);
+        TRY(copy_file(gather, &file, sink, &is_lost));
         *out_lost += is_lost;
     }
     return OK;

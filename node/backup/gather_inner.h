@@ -31,7 +31,7 @@ struct gather {
     int64_t backup, round;         /* as in struct backup_ask */
     struct gather_source *sources; /* by partition */
     struct buf assignments;        /* the same, as backup_ask.sources */
-    struct buf files;              /* those that the rows so far name; gather_files.c has the layout */
+    struct buf files;              /* those that the rows so far name (noted_files.h) */
     struct backup_feed feed;
     /* A thread renews the snapshots' leases, because a slow output may block the main thread for any time. */
     struct backup_client renewer;
@@ -78,8 +78,6 @@ enum err gather_cut(struct gather *gather, const char **out_doubt) MUST_USE;
 /* Opens snapshots that need not be a cut, on the nodes that respond. */
 void gather_open_snapshots(struct gather *gather);
 
-/* Notes a row of TABLE_FILE. */
-enum err gather_note_file(struct gather *gather, unsigned partition, struct bytes row) MUST_USE;
 /* Passes the noted files to the sink. *out_lost: how many no holder has any more. Errors: ERR_FILE_UNAVAILABLE. */
 enum err gather_files(struct gather *gather, const struct backup_sink *sink, uint64_t *out_lost) MUST_USE;
 

@@ -8,6 +8,7 @@
 #include "node/backup/backup_branches.h"
 #include "node/backup/gather.h"
 #include "node/backup/gather_inner.h"
+#include "node/backup/noted_files.h"
 #include "node/partition/command.h"
 
 /* One partition's way from the parent's cut to this one. */
@@ -197,7 +198,7 @@ static enum err note_file(void *ctx, unsigned partition, uint8_t table, struct b
         memcpy(&change, key.ptr, sizeof change);
         delta->last_file_ms = id_ms(change);
     }
-    return row.len > 0 ? gather_note_file(delta->gather, partition, row) : OK;
+    return row.len > 0 ? noted_files_add(&delta->gather->files, partition, row) : OK;
 }
 
 /* A file's id does not say when its upload ended, but TABLE_FILE_LOG does. If that table may have dropped a row since

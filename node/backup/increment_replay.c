@@ -135,6 +135,15 @@ static enum err on_file(void *ctx, struct id file, uint64_t at, struct bytes par
     return file_bytes_write(disk_posix(), replaying->replay->files, file, at, part);
 }
 
+static enum err on_tombstone(void *ctx, struct id file)
+{
+    const struct replaying *replaying = ctx;
+    if (replaying->replay->tombstones != NULL && applies(replaying, id_partition(file))) {
+        buf_add_bytes(replaying->replay->tombstones, id_bytes(&file));
+    }
+    return OK;
+}
+
 static enum err compare_and_commit(struct replaying *replaying, const struct backup_manifest *manifest)
 {
     struct state *state = replaying->replay->state;
@@ -153,8 +162,13 @@ enum err increment_replay(const struct increment_replay *replay, const struct in
 {
     struct replaying replaying = {.replay = replay,
                                   .applied = mem_zalloc(replay->manifest->partitions * sizeof *replaying.applied)};
-    const struct backup_sink sink = {
-        .begin = on_manifest, .row = on_row, .file = on_file, .entry = on_entry, .clear = on_clear, .ctx = &replaying};
+    const struct backup_sink sink = {.begin = on_manifest,
+                                     .row = on_row,
+                                     .file = on_file,
+                                     .entry = on_entry,
+                                     .clear = on_clear,
+                                     .tombstone = on_tombstone,
+                                     .ctx = &replaying};
     struct backup_manifest manifest;
     increment_name_format(increment, replaying.name);
     enum err err = increment_reader_next(replay->reader, &sink, &manifest, why);

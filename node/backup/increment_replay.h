@@ -10,6 +10,7 @@ struct increment_replay {
     struct state *state;              /* without an open transaction; NULL: only check */
     const char *files;                /* the folder of uploaded files; NULL: skip them */
     const bool *only;                 /* by partition: whether the state gets it; NULL: all */
+    struct buf *tombstones;           /* gets the ids of those in the applied partitions; NULL: skip them */
 };
 
 /* After an error the state must be discarded; `why`, of BACKUP_WHY_BYTES, names the cause. */

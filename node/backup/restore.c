@@ -21,6 +21,7 @@
 #include "node/backup/restore_loss.h"
 #include "node/backup/restore_reconcile.h"
 #include "node/backup/restore_share.h"
+#include "node/backup/restore_tombstones.h"
 #include "node/base/clock.h"
 #include "node/base/limits.h"
 #include "node/base/progress_line.h"
@@ -112,6 +113,8 @@ struct restore {
     bool is_filling;             /* the older backup is being read */
     struct restore_share *share; /* NULL: this node takes all partitions */
     struct restore_batch batch;
+    struct buf tombstones;          /* the ids of their files */
+    uint64_t files_deleted;         /* because of those */
     struct first_layout conversion; /* of a backup of the first layout */
 };
 
@@ -143,6 +146,15 @@ static enum err restore_file(void *ctx, struct id file, uint64_t at, struct byte
 {
     const struct restore *restore = ctx;
     return takes(restore, id_partition(file)) ? file_bytes_write(disk_posix(), restore->files, file, at, part) : OK;
+}
+
+static enum err restore_tombstone(void *ctx, struct id file)
+{
+    struct restore *restore = ctx;
+    if (takes(restore, id_partition(file))) {
+        buf_add_bytes(&restore->tombstones, id_bytes(&file));
+    }
+    return OK;
 }
 
 /* The log of the old node may name files that the backup does not have. */
@@ -231,6 +243,8 @@ static enum err finish_state(struct restore *restore)
     if (restore->with_log != NULL) {
         TRY(log_tail_apply(&restore->tail, restore->state, restore->why, sizeof restore->why));
     }
+    TRY(restore_tombstones_apply(restore->state, restore->manifest->partitions, restore->files,
+                                 buf_bytes(&restore->tombstones), &restore->files_deleted));
     TRY(backup_ledger_add_origin(restore->state, restore->manifest, restore->chain.plan.base, restore->share != NULL));
     if (restore->share != NULL) {
         TRY(restore_epoch_begin_share(restore->state, restore->manifest,
@@ -421,9 +435,10 @@ static enum err fill_begin(void *ctx, const struct backup_manifest *manifest)
 /* Adds the partitions of the older backup, and replays its increments on them. */
 static enum err fill(struct restore *restore, char *why)
 {
-    const struct backup_sink sink = {fill_begin, restore_row, restore_file, restore};
+    const struct backup_sink sink = {fill_begin, restore_row, restore_file, restore, .tombstone = restore_tombstone};
     struct backup_manifest older = {0};
     restore->is_filling = true;
+    restore->fill.chain.tombstones = &restore->tombstones;
     restore->why[0] = 0;
     enum err err = restore_chain_read_base(&restore->fill.chain, &sink, &older, why);
     if (err == OK) {
@@ -466,9 +481,10 @@ static enum err restore_begin(void *ctx, const struct backup_manifest *manifest)
 static enum err load(struct restore *restore, const struct backup_where *where, struct backup_manifest *manifest,
                      char *why)
 {
-    const struct backup_sink sink = {restore_begin, restore_row, restore_file, restore};
+    const struct backup_sink sink = {restore_begin, restore_row, restore_file, restore, .tombstone = restore_tombstone};
     struct restore_chain *chain = &restore->chain;
     struct backup_where source = *where;
+    chain->tombstones = &restore->tombstones;
     if (restore->fill_from.path != NULL) { /* --at and --chain choose in that place */
         source.at_ms = 0;
         source.chain = NULL;
@@ -577,6 +593,10 @@ static int restore(const struct backup_where *where, const char *key_file, const
         } else if (restore.fill.merged.files_lacking > 0) {
             (void)printf("missing uploaded files: up to %llu\n", (unsigned long long)restore.fill.merged.files_lacking);
         }
+        if (restore.files_deleted > 0) {
+            (void)printf("left out uploaded files that users deleted during the backup: %llu\n",
+                         (unsigned long long)restore.files_deleted);
+        }
         if (share != NULL) {
             restore_share_print(share, manifest.cluster);
         }
@@ -590,6 +610,7 @@ static int restore(const struct backup_where *where, const char *key_file, const
         (void)close(restore.lock);
     }
     free(manifest.books);
+    buf_free(&restore.tombstones);
     restore_plan_close(&restore.chain.plan);
     restore_fill_close(&restore.fill);
     log_tail_close(&restore.tail);

@@ -97,7 +97,8 @@ enum err restore_chain_apply(struct restore_chain *chain, struct state *state, c
     }
     const struct increment_list path = increment_path(plan->target);
     struct increment_reader *reader = increment_reader_new(plan->place, plan->keys, path.items, path.len);
-    enum err err = walk(chain, &path, &(struct increment_replay){reader, manifest, state, files, chain->only}, why);
+    const struct increment_replay replay = {reader, manifest, state, files, chain->only, chain->tombstones};
+    enum err err = walk(chain, &path, &replay, why);
     increment_reader_free(reader);
     free(path.items);
     return err;

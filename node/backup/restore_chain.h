@@ -6,7 +6,8 @@
 
 struct restore_chain {
     struct restore_plan plan;
-    const bool *only; /* by partition: whether the increments are applied to it; NULL: all */
+    const bool *only;       /* by partition: whether the increments are applied to it; NULL: all */
+    struct buf *tombstones; /* gets the ids of those in the increments (restore_tombstones.h); NULL: skip them */
     /* The date and the cluster time of the last point read that has no stale partition (INCREMENT_STALE). */
     int64_t reached_ms, reached_now_ms;
 };

@@ -83,17 +83,6 @@ def test_raw_rows_are_not_served_over_the_network(pair):
     assert boss.exchange("POST", "/backup/relay", survey, {"Authorization": "Bearer " + boss.token}).status == 403
 
 
-@pytest.mark.real_time("it runs a command in the background")
-def test_a_file_that_is_deleted_meanwhile_is_not_missed(pair, tmp_path):
-    ada = pair.holder.client(pair.token)
-    file = ada.post("/v1/files?name=b.bin", b"soon gone", raw=True).json["id"]
-    with held_backup(pair.flags, tmp_path / "backup", 1) as result:
-        assert ada.delete("/v1/files/" + file).status == 204
-        wait("the bytes are erased", lambda: not Path(pair.holder.data, "files", file).exists())
-    assert result.status == 0 and "belfry:" not in result.errors, result.errors
-    assert_has_everything(tmp_path / "backup", pair)
-
-
 def test_a_file_that_no_node_has_is_reported(pair, tmp_path):
     ada = pair.holder.client(pair.token)
     file = ada.post("/v1/files?name=c.bin", b"good", raw=True).json["id"]
