@@ -24,11 +24,18 @@ static bool stat_in(const char *data, const char *name, struct stat *out)
 
 /* `rsync -a` over an existing directory skips the identity. It sets the state file's modification time back, which a
  * node never does. */
-static bool is_state_backdated(const char *data)
+static bool is_backdated(const struct stat *state)
 {
-    struct stat st;
-    return stat_in(data, "state/data.mdb", &st) &&
-           (st.st_mtim.tv_sec != st.st_ctim.tv_sec || st.st_mtim.tv_nsec != st.st_ctim.tv_nsec);
+    return state->st_mtim.tv_sec != state->st_ctim.tv_sec || state->st_mtim.tv_nsec != state->st_ctim.tv_nsec;
+}
+
+struct file_stamp {
+    uint64_t inode, changed_s, changed_ns;
+};
+
+static struct file_stamp stamp_of(const struct stat *st)
+{
+    return (struct file_stamp){st->st_ino, (uint64_t)st->st_ctim.tv_sec, (uint64_t)st->st_ctim.tv_nsec};
 }
 
 /* A file that the node may not read is not one of its own. Returns 0, or an errno. */
@@ -86,16 +93,17 @@ static enum err sync_all(const char *data, char *out_why, size_t why_cap)
 
 enum err copy_sync_run(const char *data, int lock_fd, bool is_new, char *out_why, size_t why_cap)
 {
-    struct stat st = {0};
-    bool has_identity = stat_in(data, "identity", &st);
-    const uint64_t stamp[] = {st.st_ino, (uint64_t)st.st_ctim.tv_sec, (uint64_t)st.st_ctim.tv_nsec};
-    uint64_t stored[ARRAY_LEN(stamp)];
+    struct stat identity = {0}, state = {0};
+    bool has_identity = stat_in(data, "identity", &identity);
+    bool is_state_backdated = stat_in(data, "state/data.mdb", &state) && is_backdated(&state);
+    const struct file_stamp stamps[] = {stamp_of(&identity), stamp_of(&state)};
+    struct file_stamp stored[ARRAY_LEN(stamps)];
     if (has_identity && pread(lock_fd, stored, sizeof stored, 0) == (ssize_t)sizeof stored &&
-        memcmp(stored, stamp, sizeof stamp) == 0 && !is_state_backdated(data)) {
+        memcmp(stored, stamps, is_state_backdated ? sizeof stamps : sizeof *stamps) == 0) {
         return OK;
     }
     TRY(is_new ? OK : sync_all(data, out_why, why_cap));
-    if (pwrite(lock_fd, stamp, sizeof stamp, 0) == (ssize_t)sizeof stamp) { /* otherwise the next start syncs again */
+    if (pwrite(lock_fd, stamps, sizeof stamps, 0) == (ssize_t)sizeof stamps) { /* or the next start syncs again */
         (void)fdatasync(lock_fd);
     }
     return OK;

@@ -5,7 +5,8 @@
  * before a node's first write, the files that it has found are on the disk.
  *
  * A start that finds its own files syncs nothing. DIR/lock holds the inode and the change time of DIR/identity as of
- * the last sync, and no copy can keep those. That is only a hint: any other content means "sync". */
+ * the last sync, and no copy can keep those. It holds the state file's too, which count until the node has written to
+ * that file. All this is only a hint: any other content means "sync". */
 #ifndef BELFRY_COPY_SYNC_H
 #define BELFRY_COPY_SYNC_H
 
