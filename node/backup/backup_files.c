@@ -1,11 +1,13 @@
 #include "node/backup/backup_files.h"
 
+#include <stdlib.h>
 #include <time.h>
 
 #include "actors/files/files.h"
 #include "node/base/clock.h"
 #include "node/base/walk.h"
 #include "storage/file_bytes.h"
+#include "storage/state_drop.h"
 
 enum { LOOK_MS = 200, PATIENCE_MS = 5000 };
 
@@ -101,10 +103,29 @@ enum err backup_files_read(const char *dir, const struct noted_file *file, const
     return err;
 }
 
+bool backup_files_is_deleted(struct state_reader *reader, unsigned partition, struct id file, uint64_t cut_index)
+{
+    struct state_partition metadata;
+    struct file row;
+    return state_reader_partition(reader, partition, &metadata) == OK && metadata.applied_index > cut_index &&
+           !state_is_tombstone(&metadata) &&
+           file_find(state_reader_rows(reader, partition), file, &row) == ERR_NOT_FOUND;
+}
+
+static enum err read_applied(const struct backup_files *files, struct state_reader *snapshot, uint64_t *out_indexes)
+{
+    for (unsigned p = 1; p < files->partitions; p++) {
+        struct state_partition metadata;
+        TRY(state_reader_partition(snapshot, p, &metadata));
+        out_indexes[p] = metadata.applied_index;
+    }
+    return OK;
+}
+
 /* A node erases a file's bytes once it has applied the deletion, but this process sees only what the node has
  * committed. A deletion that it does not commit in time leaves the file counted as lacking. */
 static enum err report_incomplete(const struct backup_files *files, const struct buf *incomplete,
-                                  const struct backup_sink *sink, uint64_t *out_lacking)
+                                  const uint64_t *cut_indexes, const struct backup_sink *sink, uint64_t *out_lacking)
 {
     const struct noted_file *list = (const struct noted_file *)(const void *)incomplete->ptr;
     struct state_reader *reader;
@@ -112,10 +133,9 @@ static enum err report_incomplete(const struct backup_files *files, const struct
     TRY(state_reader_new(files->state, &reader));
     enum err err = OK;
     for (size_t i = 0; i < incomplete->len / sizeof *list && err == OK; i++) {
-        struct file row;
+        unsigned partition = list[i].partition;
         err = state_reader_renew(reader);
-        bool is_deleted =
-            err == OK && file_find(state_reader_rows(reader, list[i].partition), list[i].id, &row) == ERR_NOT_FOUND;
+        bool is_deleted = err == OK && backup_files_is_deleted(reader, partition, list[i].id, cut_indexes[partition]);
         state_reader_reset(reader); /* the sink may block */
         if (is_deleted) {
             err = sink->tombstone(sink->ctx, list[i].id);
@@ -132,7 +152,11 @@ enum err backup_files_copy(const struct backup_files *files, struct state_reader
 {
     struct noted_file file;
     struct buf noted = {0}, incomplete = {0};
-    enum err err = note_files(files, snapshot, &noted);
+    uint64_t *cut_indexes = mem_zalloc(files->partitions * sizeof *cut_indexes);
+    enum err err = read_applied(files, snapshot, cut_indexes);
+    if (err == OK) {
+        err = note_files(files, snapshot, &noted);
+    }
     state_reader_reset(snapshot);
     *out_lacking = 0;
     for (struct bytes list = buf_bytes(&noted); err == OK && noted_files_next(&list, &file);) {
@@ -143,8 +167,9 @@ enum err backup_files_copy(const struct backup_files *files, struct state_reader
         }
     }
     if (err == OK && incomplete.len > 0) {
-        err = report_incomplete(files, &incomplete, sink, out_lacking);
+        err = report_incomplete(files, &incomplete, cut_indexes, sink, out_lacking);
     }
+    free(cut_indexes);
     buf_free(&noted);
     buf_free(&incomplete);
     return err;

@@ -24,6 +24,10 @@ enum err backup_files_copy(const struct backup_files *files, struct state_reader
 /* Compares a file in the folder with its digests, and passes whatever is there of it to the sink's `file`, if any. */
 enum err backup_files_read(const char *dir, const struct noted_file *file, const struct backup_sink *sink,
                            bool *out_is_intact) MUST_USE;
+/* Whether the reader's rows prove that a file was deleted after the cut. A missing row is not enough: a dropped
+ * partition has no rows, and a state may be behind the cut. That is so on a lagging replica, and in a backup process
+ * that has replayed the log, whose overlays end with the node's next commit. */
+bool backup_files_is_deleted(struct state_reader *reader, unsigned partition, struct id file, uint64_t cut_index);
 /* The size of all files in the folder. */
 uint64_t backup_files_bytes(const char *dir);
 

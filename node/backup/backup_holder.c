@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <stdlib.h>
 
-#include "actors/files/files.h"
 #include "actors/system/backup_records.h"
 #include "actors/system/system.h"
 #include "actors/versions.h"
@@ -259,20 +258,15 @@ static enum err read_snapshot(struct holder *holder, struct task *task)
 
 /* ---- files ---- */
 
-/* A replica that has not reached `index` may lack the row because it does not have it yet. */
 static bool is_deleted(const struct node *node, const struct backup_ask *ask)
 {
     struct state_reader *reader;
-    struct state_partition metadata;
-    struct file file;
     unsigned partition = (unsigned)ask->partition;
     if (!holds(node, partition) || state_reader_new(node->state, &reader) != OK) {
         return false;
     }
     bool is_gone = state_reader_renew(reader) == OK && holds(node, partition) &&
-                   state_reader_partition(reader, partition, &metadata) == OK &&
-                   metadata.applied_index >= (uint64_t)ask->index &&
-                   file_find(state_reader_rows(reader, partition), ask->file, &file) == ERR_NOT_FOUND;
+                   backup_files_is_deleted(reader, partition, ask->file, (uint64_t)ask->index);
     state_reader_free(reader);
     return is_gone;
 }

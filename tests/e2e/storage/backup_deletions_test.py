@@ -12,6 +12,7 @@ from harness import Cluster, Node, wait
 from harness.cli import belfry, operate, succeeds
 from harness.client import ok
 from releases import LAST_RELEASE, release_binary
+from state_pages import state_file
 
 pytestmark = pytest.mark.real_time("it acts while a backup waits for its reader")
 MIB = 1 << 20
@@ -110,6 +111,27 @@ def test_a_lost_file_stays_lost_beside_a_deleted_one(nodes, place):
     with place.restored("--accept-loss") as node:
         wait("the loss is reported", lambda: node.client(user.token).get(f"/v1/files/{lost}").status == 410)
         assert_deleted(node, user, deleted)
+
+
+def meta_pages(node):
+    with open(state_file(node.data), "rb") as state:
+        return state.read(8192)
+
+
+def test_a_lost_file_whose_row_is_only_in_the_log_stays_lost(place):
+    """The backup replays the killed node's log. The node's next commit still lacks those entries."""
+    with contextlib.closing(Node(*SMALL)) as node:
+        user = node.start().signup("ada")
+        upload(user, random.randbytes(3 * MIB))
+        lost = upload(user, b"good")
+        node.kill()
+        Path(node.data, "files", lost).unlink()
+        with backup_held_in_first_file(node, place) as backup:
+            before = meta_pages(node)
+            node.launch()
+            wait("the node commits", lambda: meta_pages(node) != before)
+            node.kill()
+    assert "lacks uploaded files (1)" in backup.errors and "lacks uploaded files (1)" in place.refusal()
 
 
 def test_the_replicas_of_a_plan_agree(place):
