@@ -343,7 +343,8 @@ def set_disabled(is_disabled):
 @pytest.mark.parametrize("later, is_hidden", [
     ([], False), ([block("ada", "bob")], True), ([block("bob", "Ada")], True), ([block("ada", "eve")], False),
     ([block("bob", "eve")], False), ([block("ada", "bob"), block("ada", "bob", "DELETE")], False),
-    ([set_disabled(True)], True), ([set_disabled(True), set_disabled(False)], False)])
+    ([block("bob", "ada%EF%BB%BF")], True), ([set_disabled(True)], True),
+    ([set_disabled(True), set_disabled(False)], False)])
 def test_only_a_block_or_a_disabled_account_hides_an_author(item, later, is_hidden):
     earlier = [by("-", "POST /v1/auth/signup", "/v1/auth/signup", {"user": {"id": A, "username": "ada"}}),
                by("ada", "POST /tasks", "/tasks", ms=8), *later]

@@ -7,6 +7,7 @@ the history tells whose request has created it, also where no response names an 
 import collections
 import json
 import re
+import unicodedata
 from urllib.parse import unquote
 
 from explorer.comparison.evidence import Evidence, Exchange
@@ -33,7 +34,9 @@ class History:
                 self._add(exchange)
 
     def account(self, name: str) -> str:
-        return self.accounts.get(name.casefold(), name.casefold())
+        """belfry ignores the case of a name, and its invisible characters."""
+        visible = "".join(character for character in name.casefold() if unicodedata.category(character) != "Cf")
+        return self.accounts.get(name.casefold()) or self.accounts.get(visible, visible)
 
     def _add(self, exchange: Exchange) -> None:
         caller = self.account(exchange.caller)
