@@ -37,28 +37,33 @@ class _Web(http.server.BaseHTTPRequestHandler):
 
 class Mailbox(socketserver.StreamRequestHandler):
     last_token = "none"  # of the newest link or sign-in code in an email
+    tokens: dict[bytes, str] = {}  # the newest of each recipient
 
     def handle(self) -> None:
         self.wfile.write(b"220 mock\r\n")
+        recipient = b""
         for line in self.rfile:
-            if line.startswith(b"DATA"):
+            if line.startswith(b"RCPT"):
+                recipient = line
+            elif line.startswith(b"DATA"):
                 self.wfile.write(b"354 continue\r\n")
-                self._read_mail()
+                if token := self._read_token():
+                    type(self).last_token = self.tokens[recipient] = token
             self.wfile.write(b"221 bye\r\n" if line.startswith(b"QUIT") else b"250 ok\r\n")
 
-    def _read_mail(self) -> None:
+    def _read_token(self) -> str | None:
         mail = b""
         while (line := self.rfile.readline()) not in (b".\r\n", b""):
             mail += line
         if link := re.search(rb"#\w+=([\w.-]+)", quopri.decodestring(mail) if b"quoted-printable" in mail else mail):
-            type(self).last_token = link[1].decode()
-        elif code := re.search(rb"sign-in code is (\d+)", mail):
-            type(self).last_token = code[1].decode()
+            return link[1].decode()
+        code = re.search(rb"sign-in code is (\d+)", mail)
+        return code[1].decode() if code else None
 
 
 class SecondMailbox(Mailbox):
     """For the candidate of a comparison."""
-    last_token = "none"
+    tokens: dict[bytes, str] = {}
 
 
 class _Server(socketserver.ThreadingTCPServer):

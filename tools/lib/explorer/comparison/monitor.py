@@ -85,15 +85,18 @@ class ComparingMonitor(Monitor):
         return [self._send_to_both(*call) for call in calls]
 
     def mailed_token(self) -> str:
-        """Pairs only tokens that both nodes send after the last request.
+        """Pairs only tokens that both nodes send to one recipient after the last request.
 
-        An earlier email may have left one node, and been cancelled at the other by a later request.
+        An earlier email may have left one node, and been cancelled at the other by a later request. Emails to different
+        recipients may leave in another order.
         """
-        old, new = mocks.Mailbox.last_token, mocks.SecondMailbox.last_token
+        mocks.Mailbox.tokens.clear()
+        mocks.SecondMailbox.tokens.clear()
         time.sleep(BACKGROUND_S)
-        if old != mocks.Mailbox.last_token and new != mocks.SecondMailbox.last_token:
-            self.last_mailed = mocks.Mailbox.last_token
-            self.aliases.words[self.last_mailed] = mocks.SecondMailbox.last_token
+        for recipient, token in mocks.Mailbox.tokens.items():
+            if token == mocks.Mailbox.last_token and recipient in mocks.SecondMailbox.tokens:
+                self.last_mailed = token
+                self.aliases.words[token] = mocks.SecondMailbox.tokens[recipient]
         return self.last_mailed
 
     def _translate(self, request: Request, now: float) -> Request:
