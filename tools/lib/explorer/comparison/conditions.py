@@ -10,7 +10,7 @@ from typing import Any
 from urllib.parse import unquote
 
 from explorer.comparison.evidence import Evidence
-from explorer.comparison.hidden_users import concerns_hidden_user
+from explorer.comparison.hidden_users import concerns_hidden_user, is_wall_of_blocker
 
 SCRIPT_REFUSAL = b"script: too many others wait"
 ADDRESS_REFUSAL = b"Use an email address such as"
@@ -52,6 +52,7 @@ CONDITIONS: dict[str, Callable[[Evidence, Any], bool]] = {
     "release_has_running_move": _release_has_running_move,
     "has_invalid_token": _has_invalid_token,
     "concerns_hidden_user": _concerns_hidden_user,
+    "is_wall_of_blocker": is_wall_of_blocker,
 }
 
 

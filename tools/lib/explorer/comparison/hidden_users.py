@@ -79,3 +79,10 @@ def concerns_hidden_user(evidence: Evidence, text: str) -> bool:
     return any(times & history.write_times[account]
                or any(re.search(rf'["/>]{re.escape(name)}["/<? ]', text) for name in history.names[account] | {account})
                for account in history.hidden_from(evidence.exchange.caller))
+
+
+def is_wall_of_blocker(evidence: Evidence, _: object) -> bool:
+    """Whether the request is about the caller's own wall, and a block hides somebody from them."""
+    history = History(evidence.earlier)
+    caller = history.account(evidence.exchange.caller)
+    return f"/channels/{caller}/" in evidence.exchange.request and any(caller in pair for pair in history.blocks)
