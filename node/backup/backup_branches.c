@@ -679,6 +679,30 @@ static enum err refuse(struct backup_branches *branches, const char *path, char 
     return ERR_CONFLICT;
 }
 
+/* A cluster whose increments of that time have expired has no tip then, so a trial's would pass for the only history.
+ * Refuses if another cluster that already existed lacks the chosen point, and has writes of its own. */
+static enum err check_no_expired_rival(struct backup_catalog *catalog, struct branch_tip *chosen,
+                                       const struct backup_where *where, char *why)
+{
+    const struct backup_history *history = chosen->history;
+    struct backup_branches latest;
+    enum err err = backup_branches_list(&latest, catalog, history->place, history->keys, history->cluster,
+                                        &(struct backup_where){0}, why);
+    err = err == OK ? backup_branches_find_heads(&latest, why) : err;
+    for (struct branch_tip *tip = latest.tips; tip < latest.tips + latest.len && latest.heads > 1 && err == OK; tip++) {
+        enum relation relation = RELATION_AHEAD;
+        const struct id cluster = tip->history->cluster;
+        if (tip->is_head && !id_eq(cluster, history->cluster) && id_ms(cluster) <= where->at_ms) {
+            err = compare(tip, chosen, &relation, why);
+        }
+        if (err == OK && relation == RELATION_DIVERGED) {
+            err = refuse(&latest, where->path, why);
+        }
+    }
+    backup_branches_close(&latest);
+    return err;
+}
+
 enum err backup_branches_choose(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
                                 const struct backup_where *where, struct id *out, char *out_why)
 {
@@ -692,6 +716,8 @@ enum err backup_branches_choose(struct backup_catalog *catalog, struct backup_pl
     for (size_t i = 0; i < branches.len && err == OK; i++) {
         if (branches.tips[i].is_head) {
             *out = branches.tips[i].history->cluster;
+            bool may_have_rival = where->at_ms != 0 && branches.histories_len > 1;
+            err = may_have_rival ? check_no_expired_rival(catalog, &branches.tips[i], where, out_why) : OK;
         }
     }
     backup_branches_close(&branches);

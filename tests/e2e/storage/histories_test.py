@@ -275,6 +275,27 @@ def test_an_image_that_only_booted_hides_no_later_write(place, new_node):
     assert place.titles(user) == lost
 
 
+def test_a_trial_does_not_stand_in_for_a_time_whose_increments_have_expired(directory, new_node):
+    node = new_node(directory, "--backup-keep", "1").start()
+    user = node.signup("ada")
+    kept = write(node, user, "kept", 1)
+    before = saved(node)
+    trial = new_node(directory)
+    operate(trial, "restore", *directory.source)
+    tried = write(trial.start(), user, "tried", 1)
+    during = saved(trial)
+    trial.stop()
+    assert directory.titles(user, "--at", before) == kept
+    first = made_by(node)[0]
+    back_up(node, user, "later")
+    saved(node)
+    wait("the first chain expires", lambda: first not in names(directory), 40, 0.5)
+    node.stop()
+    assert len(named(directory.refusal("--at", during))) == 2
+    assert "before the first" in directory.refusal("--at", during, "--cluster", node.identity("cluster"))
+    assert directory.titles(user, "--at", during, "--cluster", trial.identity("cluster")) == kept | tried
+
+
 def test_a_restore_of_an_old_file_hides_no_later_write(directory, new_node):
     original, mistaken = new_node(directory, *NO_INCREMENTS), new_node(directory, *NO_INCREMENTS)
     user = original.start().signup("ada")
