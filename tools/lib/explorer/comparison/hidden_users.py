@@ -36,7 +36,7 @@ class History:
     def account(self, name: str) -> str:
         """belfry ignores the case of a name, and its invisible characters."""
         visible = "".join(character for character in name.casefold() if unicodedata.category(character) != "Cf")
-        return self.accounts.get(name.casefold()) or self.accounts.get(visible, visible)
+        return self.accounts.get(name.casefold(), self.accounts.get(visible, visible))
 
     def _add(self, exchange: Exchange) -> None:
         caller = self.account(exchange.caller)
