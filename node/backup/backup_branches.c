@@ -679,36 +679,71 @@ static enum err refuse(struct backup_branches *branches, const char *path, char 
     return ERR_CONFLICT;
 }
 
-/* A cluster whose increments of that time have expired has no tip then, so a trial's would pass for the only history.
- * Refuses if another cluster that already existed lacks the chosen point, and has writes of its own. */
-static enum err check_no_expired_rival(struct backup_catalog *catalog, struct branch_tip *chosen,
-                                       const struct backup_where *where, char *why)
+/* Whether the chain that the head's history had begun last by that time has left the place. */
+static bool has_expired(const struct backup_catalog *catalog, const struct branch_tip *head, int64_t at_ms)
 {
-    const struct backup_history *history = chosen->history;
-    struct backup_branches latest;
-    enum err err = backup_branches_list(&latest, catalog, history->place, history->keys, history->cluster,
-                                        &(struct backup_where){0}, why);
-    err = err == OK ? backup_branches_find_heads(&latest, why) : err;
-    for (struct branch_tip *tip = latest.tips; tip < latest.tips + latest.len && latest.heads > 1 && err == OK; tip++) {
-        enum relation relation = RELATION_AHEAD;
-        const struct id cluster = tip->history->cluster;
-        if (tip->is_head && !id_eq(cluster, history->cluster) && id_ms(cluster) <= where->at_ms) {
-            err = compare(tip, chosen, &relation, why);
-        }
-        if (err == OK && relation == RELATION_DIVERGED) {
-            err = refuse(&latest, where->path, why);
+    bool is_later = head->ledger != NULL && head->point.chain->base->label.made_ms > at_ms;
+    const struct backup_record *record = is_later ? backup_ledger_find_chain_at(head->ledger, at_ms) : NULL;
+    for (size_t i = 0; i < catalog->len && record != NULL; i++) {
+        if (catalog->entries[i].label.made_ms == record->named_ms) {
+            return false;
         }
     }
-    backup_branches_close(&latest);
+    return record != NULL;
+}
+
+static enum err check_head(const struct backup_catalog *catalog, struct branch_tip *head, struct branch_tip *chosen,
+                           int64_t at_ms, bool *out_competes, char *why)
+{
+    enum relation relation;
+    TRY(compare(head, chosen, &relation, why));
+    if (relation != RELATION_DIVERGED) {
+        return OK;
+    }
+    if (has_expired(catalog, head, at_ms)) {
+        (void)fprintf(stderr, "belfry: the history of %s has no increments of that time any more\n",
+                      head->point.chain->base->name);
+        *out_competes = true;
+    }
+    *out_competes = *out_competes || (head->history != chosen->history && id_ms(head->history->cluster) <= at_ms);
+    return OK;
+}
+
+/* A history whose increments of a time have expired has no tip then, so a trial's or a clone's would pass for the only
+ * one. So the point is also compared with today's heads. One that lacks it competes if its chain of that time has
+ * expired, or if it is another cluster that existed then. `catalog` also has the clusters that were founded later. */
+static enum err check_todays_heads(struct backup_catalog *catalog, const struct branch_tip *point,
+                                   const struct backup_where *where, char *why)
+{
+    const struct backup_history *history = point->history;
+    struct backup_branches today;
+    struct branch_tip chosen = {0};
+    bool competes = false;
+    enum err err = backup_branches_list(&today, catalog, history->place, history->keys, history->cluster,
+                                        &(struct backup_where){.cluster = where->cluster}, why);
+    err = err == OK ? backup_branches_find_heads(&today, why) : err;
+    const struct branch_tip *end = today.tips + today.len;
+    for (struct branch_tip *tip = today.tips; tip < end && today.heads > 1; tip++) {
+        if (strcmp(tip->point.chain->base->name, point->point.chain->base->name) == 0) {
+            chosen = tip_at(tip, increment_list_find(&tip->point.chain->list, point->point.increment->id));
+        }
+    }
+    for (struct branch_tip *tip = today.tips; tip < end && chosen.history != NULL && err == OK; tip++) {
+        err = tip->is_head ? check_head(catalog, tip, &chosen, where->at_ms, &competes, why) : OK;
+    }
+    err = err == OK && competes ? refuse(&today, where->path, why) : err;
+    close_tip(&chosen);
+    backup_branches_close(&today);
     return err;
 }
 
 enum err backup_branches_choose(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
                                 const struct backup_where *where, struct id *out, char *out_why)
 {
-    struct backup_branches branches;
-    TRY(backup_catalog_choose_cluster(catalog, place, where, out, out_why));
-    enum err err = backup_branches_list(&branches, catalog, place, keys, *out, where, out_why);
+    struct backup_branches branches = {0};
+    struct backup_catalog whole = backup_catalog_copy_whole(catalog);
+    enum err err = backup_catalog_choose_cluster(catalog, place, where, out, out_why);
+    err = err == OK ? backup_branches_list(&branches, catalog, place, keys, *out, where, out_why) : err;
     err = err == OK ? backup_branches_find_heads(&branches, out_why) : err;
     if (err == OK && branches.heads > 1) {
         err = refuse(&branches, where->path, out_why);
@@ -716,10 +751,11 @@ enum err backup_branches_choose(struct backup_catalog *catalog, struct backup_pl
     for (size_t i = 0; i < branches.len && err == OK; i++) {
         if (branches.tips[i].is_head) {
             *out = branches.tips[i].history->cluster;
-            bool may_have_rival = where->at_ms != 0 && branches.histories_len > 1;
-            err = may_have_rival ? check_no_expired_rival(catalog, &branches.tips[i], where, out_why) : OK;
+            bool is_by_time = where->at_ms != 0 && where->chain == NULL;
+            err = is_by_time ? check_todays_heads(&whole, &branches.tips[i], where, out_why) : OK;
         }
     }
     backup_branches_close(&branches);
+    backup_catalog_close(&whole);
     return err;
 }

@@ -218,6 +218,17 @@ static bool has_one_lineage(const struct backup_catalog *catalog, struct id clus
     return true;
 }
 
+struct backup_catalog backup_catalog_copy_whole(const struct backup_catalog *catalog)
+{
+    struct backup_catalog copy = {.entries = mem_zalloc((catalog->len + 1) * sizeof *copy.entries)};
+    for (size_t i = 0; i < catalog->len; i++) {
+        if (!catalog->entries[i].label.is_partial) {
+            copy.entries[copy.len++] = catalog->entries[i];
+        }
+    }
+    return copy;
+}
+
 /* A partial backup is used only if it is named. */
 static void drop_partial(struct backup_catalog *catalog)
 {

@@ -24,6 +24,8 @@ struct backup_catalog {
 enum err backup_catalog_read(struct backup_catalog *catalog, struct backup_place *place, const struct secrets *keys,
                              char *out_why) MUST_USE;
 void backup_catalog_close(struct backup_catalog *catalog);
+/* Returns a copy without the partial backups. Close it. */
+struct backup_catalog backup_catalog_copy_whole(const struct backup_catalog *catalog);
 
 /* Whether a node with this cluster id has made the backup by itself. */
 bool backup_is_managed_by(const struct backup_entry *entry, struct id cluster);

@@ -176,6 +176,17 @@ const struct backup_record *backup_ledger_find(const struct backup_ledger *ledge
     return len > 0 ? bsearch(&key, ledger->records.ptr, len, sizeof key, by_key) : NULL;
 }
 
+const struct backup_record *backup_ledger_find_chain_at(const struct backup_ledger *ledger, int64_t at_ms)
+{
+    const struct backup_record *records = (const void *)ledger->records.ptr;
+    for (size_t i = ledger->records.len / sizeof *records; i > 0; i--) {
+        if (records[i - 1].created_ms <= at_ms && records[i - 1].cut_ms != 0) {
+            return &records[i - 1];
+        }
+    }
+    return NULL;
+}
+
 const struct backup_manifest *backup_ledger_origin(const struct backup_ledger *ledger, struct id cluster)
 {
     size_t len;

@@ -60,6 +60,8 @@ bool backup_ledger_may_have_dropped(const struct backup_ledger *ledger, int64_t 
 const struct backup_record *backup_ledger_find(const struct backup_ledger *ledger, int64_t created_ms,
                                                uint64_t system_hash);
 const struct backup_record *backup_ledger_find_name(const struct backup_ledger *ledger, int64_t named_ms);
+/* The last backup up to that time that has got increments. */
+const struct backup_record *backup_ledger_find_chain_at(const struct backup_ledger *ledger, int64_t at_ms);
 const struct backup_manifest *backup_ledger_origin(const struct backup_ledger *ledger, struct id cluster);
 /* For a backup that cannot be read: whether it is dated after the first record, and no record has its name. */
 bool backup_ledger_lacks_name(const struct backup_ledger *ledger, int64_t named_ms);

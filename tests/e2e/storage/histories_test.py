@@ -275,25 +275,39 @@ def test_an_image_that_only_booted_hides_no_later_write(place, new_node):
     assert place.titles(user) == lost
 
 
-def test_a_trial_does_not_stand_in_for_a_time_whose_increments_have_expired(directory, new_node):
-    node = new_node(directory, "--backup-keep", "1").start()
+@pytest.mark.parametrize("story", ["trial", "clone", "trial, then a real restore"])
+def test_no_copy_stands_in_for_a_time_whose_increments_have_expired(directory, new_node, story):
+    node, copy = new_node(directory, "--backup-keep", "1").start(), new_node(directory)
     user = node.signup("ada")
     kept = write(node, user, "kept", 1)
     before = saved(node)
-    trial = new_node(directory)
-    operate(trial, "restore", *directory.source)
-    tried = write(trial.start(), user, "tried", 1)
-    during = saved(trial)
-    trial.stop()
+    if story == "clone":
+        copy_to(node, copy)
+        write(node, user, "own", 1)
+        saved(node)
+        back_up(copy.start(), user, count=0)
+    else:
+        operate(copy, "restore", *directory.source)
+        copy.start()
+    tried = write(copy, user, "tried", 1)
+    during = saved(copy)
+    copy.stop()
     assert directory.titles(user, "--at", before) == kept
     first = made_by(node)[0]
     back_up(node, user, "later")
     saved(node)
     wait("the first chain expires", lambda: first not in names(directory), 40, 0.5)
     node.stop()
-    assert len(named(directory.refusal("--at", during))) == 2
-    assert "before the first" in directory.refusal("--at", during, "--cluster", node.identity("cluster"))
-    assert directory.titles(user, "--at", during, "--cluster", trial.identity("cluster")) == kept | tried
+    if "restore" in story:
+        restored = new_node(directory, "--backup-keep", "1")
+        operate(restored, "restore", *directory.source, "--cluster", node.identity("cluster"))
+        saved(restored.start())
+        back_up(restored, user, "restored")
+        wait("the original's backups expire", lambda: not set(made_by(node)) & names(directory), 40, 0.5)
+        restored.stop()
+    refusal = directory.refusal("--at", during)
+    assert len(named(refusal)) == 2 and "has no increments of that time" in refusal
+    assert directory.titles(user, "--at", during, "--chain", made_by(copy)[-1]) == kept | tried
 
 
 def test_a_restore_of_an_old_file_hides_no_later_write(directory, new_node):
